@@ -112,16 +112,18 @@ fake::MachineIndex this_machine() { return World::the().machine_of(World::the().
 }  // namespace
 
 std::expected<void, std::string> renew_address(const VirtualAddress& address,
-                                               std::chrono::seconds lifetime) {
+                                               std::chrono::seconds lifetime,
+                                               const AddressCache& /*cache*/) {
   World::the().addresses.keep(this_machine(), address.text, lifetime);
   return {};
 }
 
-std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& /*address*/) {
+std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& /*address*/,
+                                                         const AddressCache& /*cache*/) {
   return {};
 }
 
-bool has_address(const VirtualAddress& address) {
+bool has_address(const VirtualAddress& address, const AddressCache& /*cache*/) {
   return World::the().addresses.is_set(this_machine(), address.text);
 }
 
@@ -132,17 +134,19 @@ bool close_address(const VirtualAddress& address) {
   return true;
 }
 
-bool remove_address(const VirtualAddress& address) {
+bool remove_address(const VirtualAddress& address, const AddressCache& /*cache*/) {
   World::the().addresses.remove(this_machine(), address.text);
   return true;
 }
 
 AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
     : address_{std::move(address)}, open_time_{open_time} {}
-bool AddressGuard::is_supported(const VirtualAddress& /*address*/) { return true; }
-bool AddressGuard::install() const {
+std::expected<void, std::string> AddressGuard::check_support(const VirtualAddress& /*address*/) {
+  return {};
+}
+std::expected<void, std::string> AddressGuard::install(const AddressCache& /*cache*/) const {
   World::the().addresses.guard(this_machine(), address_.text);
-  return true;
+  return {};
 }
 bool AddressGuard::is_installed() const {
   return World::the().addresses.is_guarded(this_machine(), address_.text);
@@ -162,13 +166,19 @@ bool is_link_down(const VirtualAddress& /*address*/) {
   return World::the().addresses.links_down.contains(this_machine());
 }
 
-Reachability reachability(const VirtualAddress& /*address*/) { return Reachability::network; }
+Reachability reachability(const VirtualAddress& /*address*/, const AddressCache& /*cache*/) {
+  return Reachability::network;
+}
 
-ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {}
-void ArpNdpProbe::send_request() const {}
-std::optional<HardwareAddress> ArpNdpProbe::next_announcer() const {
-  const bool is_elsewhere = World::the().addresses.is_elsewhere(this_machine(), address_.text);
-  return is_elsewhere ? std::optional{HardwareAddress{}} : std::nullopt;
+void ArpNdpProbe::listen() {}
+void ArpNdpProbe::send_requests() const {}
+std::vector<ArpNdpProbe::Claim> ArpNdpProbe::read_claims() const {
+  std::vector<Claim> claims;
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    if (World::the().addresses.is_elsewhere(this_machine(), addresses_[i].text))
+      claims.push_back({.index = i});
+  }
+  return claims;
 }
 
 bool ConnectionReset::resume(Duration /*time*/) { return true; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -23,9 +24,11 @@
 namespace duckduckgoose::config {
 namespace {
 
-/// The maximum number of addresses in --vip. It is limited because every node sends its addresses
-/// to all the others.
-constexpr std::size_t addresses_max = 16;
+/// The maximum number of addresses in a service's --vip. All of them must fit in one line to the
+/// node (wire::line_bytes_max).
+constexpr std::size_t service_addresses_max = 64;
+/// The maximum for the goose, because every node sends its addresses to all the others.
+constexpr std::size_t goose_addresses_max = 16;
 
 /// Rejects a virtual IP in --join, because it points to the current goose rather than a fixed node.
 Expected<void> check_join(const Values& values, const os::VirtualAddress& address) {
@@ -44,12 +47,15 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
                                                             const MachineAccess& machine) {
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
-  if (words->size() > addresses_max) {
+  const bool is_service = values.find(Opt::name) || values.find(Opt::elector);
+  const std::size_t limit = is_service ? service_addresses_max : goose_addresses_max;
+  if (words->size() > limit) {
     return invalid_value_error(
         *values.find(Opt::vip),
-        fmt::format("too many virtual IPs: {} given, but the maximum is {}; split them across "
-                    "several services, or route a whole subnet to one virtual IP",
-                    words->size(), addresses_max));
+        fmt::format(
+            "too many virtual IPs: {} given, but the maximum is {}; {}", words->size(), limit,
+            is_service ? "split them across several services"
+                       : fmt::format("use a service, which can have {}", service_addresses_max)));
   }
   std::vector<os::VirtualAddress> addresses;
   for (const std::string& word : *words) {
@@ -201,9 +207,17 @@ Expected<ParsedWorkload> read_workload(const ParsedCommand& call, const MachineA
 Expected<supervise::WorkloadSettings> prepare_workload(const ParsedWorkload& work) {
   supervise::WorkloadSettings settings{static_cast<const supervise::WorkloadSettings&>(work)};
   os::Workload& workload = settings.programs;
+  // Each trial takes about 20 ms, and only the family and the loopback interface affect its result.
+  std::map<std::pair<int, bool>, bool> is_supported;
   for (os::VirtualAddress& it : workload.addresses) {
-    it.is_guarded = os::AddressGuard::is_supported(it);
-    load_reset_modules(it);
+    const auto [known, is_new] = is_supported.try_emplace({it.family, it.interface == "lo"});
+    if (is_new) {
+      const auto support = os::AddressGuard::check_support(it);
+      known->second = support.has_value();
+      if (!support) settings.why_unguarded = support.error();
+      load_reset_modules(it);
+    }
+    it.is_guarded = known->second;
     if (!os::lacks_arp(it)) continue;
     settings.warnings.push_back(fmt::format(
         "{0} does not use ARP or NDP, so clients are not told when {1} moves; make sure that their "

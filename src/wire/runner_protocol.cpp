@@ -272,9 +272,17 @@ std::expected<NodeMessage, WireError> decode_node_message(std::string_view text)
 std::string encode_line(const names::RunnerHello& it) { return runner_line(it); }
 std::string encode_line(const names::RunnerRequest& it) { return runner_line(it); }
 std::string encode_line(names::Report it) {
-  while (!it.notes.empty() && runner_line(it).size() > line_bytes_max) it.notes.pop_back();
-  while (!it.units.empty() && runner_line(it).size() > line_bytes_max) it.units.pop_back();
-  if (runner_line(it).size() > line_bytes_max) it.why.clear();  // It can duplicate `trouble`.
+  constexpr std::size_t trouble_bytes_kept = 300;
+  const auto is_too_long = [&it] { return runner_line(it).size() > line_bytes_max; };
+  for (std::size_t count = it.notes.size(); count > 0 && is_too_long(); --count) {
+    it.notes.resize(count);
+    it.notes.back() = "further warnings are only in the runner's log";
+  }
+  if (is_too_long()) it.why.clear();  // It can duplicate `trouble`.
+  while (it.trouble.size() > trouble_bytes_kept && it.trouble.contains(' ') && is_too_long())
+    it.trouble.resize(it.trouble.rfind(' '));
+  while (!it.units.empty() && is_too_long()) it.units.pop_back();
+  while (!it.job.empty() && is_too_long()) it.job.pop_back();
   return runner_line(it);
 }
 std::string encode_line(const names::NodeHello& it) { return node_line(it); }

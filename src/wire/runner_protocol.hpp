@@ -36,9 +36,8 @@ using NodeMessage =
 /// Encodes a message as one line, with its newline.
 [[nodiscard]] std::string encode_line(const names::RunnerHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerRequest& request);
-/// Encodes a Report as one line. Entries are dropped from the end of Report::notes and
-/// Report::units until it fits in `line_bytes_max`, because the node would otherwise close the
-/// connection.
+/// Encodes a Report as one line. Its texts and lists are shortened, beginning with the notes, until
+/// it fits in `line_bytes_max`, because the node would otherwise close the connection.
 [[nodiscard]] std::string encode_line(names::Report report);
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerResponse& response);

@@ -212,6 +212,14 @@ class Refusals(hosts.HostsTest):
             host = self.nodes[0].start(DUCK_VIP=value)
             self.assert_ends(host, code, "DUCK_VIP", value, rule)
 
+    def test_goose_takes_16_addresses_and_a_service_64(self):
+        def vips(count):
+            return ",".join(f"10.0.0.{100 + it}@net0" for it in range(count))
+        self.assert_ends(self.nodes[0].start(DUCK_VIP=vips(17)), harness.USAGE,
+                         "17 given, but the maximum is 16; use a service, which can have 64")
+        runner = self.nodes[1].start("run", "--name", "web", "--vip", vips(65), "--", "true")
+        self.assert_ends(runner, harness.USAGE, "65 given, but the maximum is 64")
+
     def test_node_stops_cleanly_after_the_kernel_refuses_the_address(self):
         """The node is root in a user namespace that does not own its network namespace."""
         host = self.nodes[0]

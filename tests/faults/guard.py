@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 
+from tests.faults.cluster import Host
 from tests.faults.neighbours import PORT, SHARED, AddressTest, start_in, text_of
 from tests.support import harness, namespaces
 
@@ -108,6 +109,29 @@ class Guard(AddressTest):
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
         self.assert_says(host, f"cannot install the nftables rules for the virtual IP {SHARED[0]}")
         self.assertNotIn(SHARED[0], text_of("ip -n duck1 address"))
+
+    def fill_hook(self, free):
+        """Adds chains to the hook that the VIPs use, until only `free` more fit."""
+        chain = "chain c{} {{ type filter hook prerouting priority 0; }}\n"
+        nft("table ip other {\n" + "".join(map(chain.format, range(1024 - free))) + "}")
+        self.addCleanup(nft, "delete table ip other")
+
+    def test_names_the_kernels_limit_if_it_refuses_the_trial_rules(self):
+        self.fill_hook(free=0)
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
+        self.assertFalse(host.status()["frees_vip"])
+        self.assert_says(host, "limit of 1024 nftables chains")
+
+    def test_spare_reports_that_the_kernel_refuses_further_rules(self):
+        self.fill_hook(free=1)
+        host = self.first_alone()
+        vips = "10.0.0.100@net0,10.0.0.101@net0"
+        runner = Host(self.folder, 1, "runner", ("run", "--name", "web", "--vip", vips,
+                                                 "--ready", "false", "--", "sleep", "1000"))
+        self.nodes.append(runner.start())
+        self.assert_says(runner, "cannot install the nftables rules for the virtual IP 10.0.0.101")
+        harness.until("`status --all` names the limit", lambda: "limit of 1024 nftables chains"
+                      in " ".join(host.command("status", "--all")[1].split()))
 
     def test_lets_a_duck_reach_the_vip_on_another_machine(self):
         first = self.holder()

@@ -1,12 +1,13 @@
 """Cuts off the active machine of a service with a virtual IP, and checks for split brain.
 
-usage: service_address_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--earlier PROGRAM];
-       needs root
+usage: service_address_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--earlier PROGRAM]
+       [--addresses N]; needs root
 
 Three hosts each have a node and a runner. In each round the active machine fails, and in half of
 the rounds it is also the goose. Most faults come within seconds of another event (PRELUDES). With
---earlier, some nodes and runners run an older build. The output lists the downtimes. The exit code
-is 1 if two commands overlapped, if two hosts answered the same packet, or if no host took over.
+--earlier, some nodes run an older build, and so do some runners unless there are more than 16
+addresses. The output lists the downtimes. The exit code is 1 if two commands overlapped, if two
+hosts answered the same packet, or if no host took over.
 """
 
 import argparse
@@ -18,7 +19,6 @@ import statistics
 import time
 
 from tests.faults import commands
-from tests.faults.address_rounds import ADDRESSES
 from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
 from tests.support import driver, faults, harness, namespaces, processes, vip_probe
 
@@ -29,23 +29,29 @@ FAILURES = ("power cut", "partition") * 2 + ("all processes killed",)
 PRELUDES = ("idle time", "a handover of the goose", "a voter restart", "the previous fault")
 PRELUDE_S = 2  # The longest time from a handover or a restart to the fault.
 IDLE_S = 3
+EARLIER_ADDRESSES_MAX = 16
 
 
 class ServiceCluster(Cluster):
-    def __init__(self, folder: str, chance: random.Random, options: argparse.Namespace) -> None:
+    def __init__(self, folder: str, chance: random.Random, options: argparse.Namespace,
+                 address_count: int = 2) -> None:
         super().__init__(folder, PROMISE_MS)
         self.folder, self.chance = folder, chance
         self.commands = commands.Commands(folder, options.worker)
         self.commands.be("ignores_term")  # The command then runs until its lease expires.
+        self.addresses = [f"{('10.0.0.', 'fd00::')[it % 2]}{100 + it // 2}"
+                          for it in range(address_count)]
         self.runners = three_hosts(folder, PROMISE_MS, "runner", [
-            "run", "--name", NAME, "--vip", ",".join(f"{it}@net0" for it in ADDRESSES),
+            "run", "--name", NAME, "--vip", ",".join(f"{it}@net0" for it in self.addresses),
             "--stop-timeout", "200ms", "--", *self.commands.words])
         if options.earlier:
-            for group in self.hosts, self.runners:
+            has_few = address_count <= EARLIER_ADDRESSES_MAX
+            for group in [self.hosts] + [self.runners] * has_few:
                 for it in chance.sample(group, chance.choice((1, 2))):
                     it.program = options.earlier
         self.bootstrap()
-        self.probe = vip_probe.Probe(ADDRESSES)
+        self.probe = vip_probe.Probe(self.addresses)
+        self.probe.interval_s *= len(self.addresses) / 2
 
     def active(self) -> Host | None:
         return self.probe.holder(self.hosts)
@@ -111,10 +117,9 @@ class ServiceCluster(Cluster):
         namespaces.do(f"ip link set {victim.link} master net0 up")
         return downtime_s
 
-    @staticmethod
-    def wipe(host: Host) -> None:
+    def wipe(self, host: Host) -> None:
         """Removes what a reboot would: addresses, firewall rules and the runner's markers."""
-        for it in ADDRESSES:
+        for it in self.addresses:
             namespaces.do(f"ip -n {host.link} address flush dev net0 to {it}")
         namespaces.do(f"nsenter --net=/run/netns/{host.link} nft flush ruleset")
         shutil.rmtree(f"/run/duckduckgoose-names/{NAME}/{host.port}", ignore_errors=True)
@@ -131,7 +136,7 @@ class ServiceRounds(driver.Rounds):
     def end_all(self) -> None:
         super().end_all()
         for host in self.nodes[:3]:
-            ServiceCluster.wipe(host)
+            self.system.wipe(host)
 
 
 class FailoverRounds(ServiceRounds):
@@ -142,7 +147,7 @@ class FailoverRounds(ServiceRounds):
 
     def setUp(self) -> None:
         super().setUp()
-        self.use(ServiceCluster(self.folder, self.chance, self.options))
+        self.use(ServiceCluster(self.folder, self.chance, self.options, self.options.addresses))
         self.preludes = faults.deck(self.chance, PRELUDES)
 
     def is_settled(self) -> bool:
@@ -163,5 +168,6 @@ class FailoverRounds(ServiceRounds):
 if __name__ == "__main__":
     parser = driver.parser(__doc__, "worker", rounds=50)
     parser.add_argument("--earlier", type=os.path.abspath)
+    parser.add_argument("--addresses", type=int, default=2)
     namespaces.enter()
     driver.main("service addresses", FailoverRounds, parser.parse_args())

@@ -1,20 +1,22 @@
 #include "os/vip/address_guard.hpp"
 
-#include <linux/if_packet.h>
 #include <netinet/if_ether.h>
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "os/process/processes.hpp"
+#include "os/vip/arp_ndp_probe.hpp"
 #include "os/vip/netlink.hpp"
 #include "os/vip/nftables.hpp"
 
@@ -118,10 +120,10 @@ std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Du
          nft::update_set("open", open_time) + nft::drop();
 }
 
-nft::Batch rules_for(const VirtualAddress& address, Duration open_time, const std::string& name) {
+nft::Batch rules_for(const VirtualAddress& address, Duration open_time, const std::string& name,
+                     bool is_here) {
   const std::size_t size = address.bytes.size();
   const std::string in = chain_for(open_time);
-  const bool is_here = has_address(address);
   nft::Batch batch{name};
   for (const Layout& its : layouts_of(address)) {
     const std::string to = nft::network_header(its.to, size);
@@ -149,10 +151,29 @@ nft::Batch rules_for(const VirtualAddress& address, Duration open_time, const st
   return batch;
 }
 
-void remove_rules(const VirtualAddress& address, const std::string& name) {
+void remove_rules(NetlinkSocket& kernel, const VirtualAddress& address, const std::string& name) {
   nft::Batch batch{name};
   for (const Layout& its : layouts_of(address)) batch.remove_table(its.family);
-  static_cast<void>(batch.commit());
+  static_cast<void>(batch.commit(kernel));
+}
+
+std::expected<void, std::string> result_of(const KernelResponse& response) {
+  if (response.error == 0) return {};
+  if (response.error == E2BIG) {
+    return std::unexpected(
+        "the kernel's limit of 1024 nftables chains per hook is reached, and each virtual IP needs "
+        "one, even on a spare");
+  }
+  return std::unexpected("nftables is unavailable (" +
+                         std::generic_category().message(response.error) + ")");
+}
+
+/// Closing a netfilter socket after a change blocks for an RCU grace period, often more than 10 ms,
+/// so all guards share one that stays open. Only the keeper can use it: a forked process would read
+/// the other's responses.
+NetlinkSocket& keeper_socket() {
+  static NetlinkSocket socket{NETLINK_NETFILTER};
+  return socket;
 }
 
 /// Source: RFC 1071.
@@ -189,49 +210,45 @@ std::string frame_that_opens(const VirtualAddress& address, const Layout& its, D
 }  // namespace
 
 AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
-    : address_{std::move(address)},
-      open_time_{open_time},
-      socket_{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)} {}
+    : address_{std::move(address)}, open_time_{open_time} {}
 
-bool AddressGuard::is_supported(const VirtualAddress& address) {
-  if (address.interface == "lo") return false;
+std::expected<void, std::string> AddressGuard::check_support(const VirtualAddress& address) {
+  if (address.interface == "lo") return std::unexpected("the address is on the loopback interface");
   // If IPv6 is disabled on lo, the kernel accepts the rules but then drops every frame that opens
   // the address.
   const bool has_lo_without_six =
       read_pseudo_file("/proc/sys/net/ipv6/conf/lo/disable_ipv6").starts_with('1');
-  if (address.family == AF_INET6 && has_lo_without_six) return false;
+  if (address.family == AF_INET6 && has_lo_without_six)
+    return std::unexpected("IPv6 is disabled on the loopback interface");
   const std::string trial = "duckduckgoose_trial";
-  const bool works = rules_for(address, guarded_for, trial).commit();
-  remove_rules(address, trial);
-  return works;
+  NetlinkSocket kernel{NETLINK_NETFILTER};
+  const KernelResponse response =
+      rules_for(address, guarded_for, trial, has_address(address)).commit(kernel);
+  remove_rules(kernel, address, trial);
+  return result_of(response);
 }
 
-bool AddressGuard::install() const {
+std::expected<void, std::string> AddressGuard::install(const AddressCache& cache) const {
   const std::string name = name_of(address_);
-  nft::Batch batch = rules_for(address_, open_time_, name);
+  nft::Batch batch = rules_for(address_, open_time_, name, has_address(address_, cache));
   // An earlier release used a netdev table, which a saved firewall might have restored.
-  if (nft::has_table(nft::Family::netdev, name)) batch.remove_table(nft::Family::netdev);
-  return batch.commit();
+  if (nft::has_table(keeper_socket(), nft::Family::netdev, name))
+    batch.remove_table(nft::Family::netdev);
+  return result_of(batch.commit(keeper_socket()));
 }
 
 bool AddressGuard::is_installed() const {
   return std::ranges::all_of(layouts_of(address_), [this](const Layout& its) {
-    return nft::has_chain(its.family, name_of(address_), chain_for(open_time_));
+    return nft::has_chain(keeper_socket(), its.family, name_of(address_), chain_for(open_time_));
   });
 }
 
-void AddressGuard::remove() const { remove_rules(address_, name_of(address_)); }
+void AddressGuard::remove() const { remove_rules(keeper_socket(), address_, name_of(address_)); }
 
 void AddressGuard::open() const {
   for (const Layout& its : layouts_of(address_)) {
     const std::string frame = frame_that_opens(address_, its, open_time_);
-    sockaddr_ll place{};
-    place.sll_family = AF_PACKET;
-    place.sll_protocol = htons(its.type);
-    place.sll_ifindex = nft::loopback_index;
-    place.sll_halen = ETH_ALEN;
-    static_cast<void>(sendto(socket_.get(), frame.data(), frame.size(), MSG_DONTWAIT,
-                             reinterpret_cast<const sockaddr*>(&place), sizeof place));
+    send_frame(nft::loopback_index, its.type, {}, frame);
   }
 }
 

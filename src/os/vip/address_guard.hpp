@@ -1,6 +1,8 @@
 #pragma once
 
-#include "os/descriptor.hpp"
+#include <expected>
+#include <string>
+
 #include "os/vip/virtual_address.hpp"
 
 namespace duckduckgoose::os {
@@ -16,14 +18,16 @@ class AddressGuard {
   /// Each open() lets packets through for `open_time`.
   AddressGuard(VirtualAddress address, Duration open_time);
 
-  /// True if install() can succeed here: the kernel supports the rules, and the address is not on
-  /// the loopback interface. A router reaches a loopback address without ARP or NDP, so the rules
-  /// could not stop it from sending packets here.
-  [[nodiscard]] static bool is_supported(const VirtualAddress& address);
+  /// Checks that install() can succeed here: the kernel accepts the rules, and the address is not
+  /// on the loopback interface. A router reaches a loopback address without ARP or NDP, so the
+  /// rules could not stop it from sending packets here. The error is a clause that gives the cause.
+  [[nodiscard]] static std::expected<void, std::string> check_support(
+      const VirtualAddress& address);
 
   /// Installs the rules, which can take a few milliseconds. If the machine already has the address,
   /// its packets are dropped until the first open(). The rules lapse 10 s after the last open().
-  [[nodiscard]] bool install() const;
+  /// The error is a clause that gives the cause.
+  [[nodiscard]] std::expected<void, std::string> install(const AddressCache& cache) const;
   /// True if the rules are installed. False: they have been removed, for example by `nft flush
   /// ruleset`, or replaced by saved rules with a different `open_time`.
   [[nodiscard]] bool is_installed() const;
@@ -34,8 +38,6 @@ class AddressGuard {
  private:
   VirtualAddress address_;
   Duration open_time_;
-  /// The socket on which open() sends the frames that open the address.
-  Descriptor socket_;
 };
 
 }  // namespace duckduckgoose::os

@@ -13,9 +13,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstddef>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "os/process/processes.hpp"
@@ -39,26 +41,31 @@ std::optional<HardwareAddress> hardware_address(const std::string& interface) {
   return address;
 }
 
-/// Checks every interface, because two interfaces on the same network reply for each other's
+/// Covers every interface, because two interfaces on the same network reply for each other's
 /// addresses.
-bool is_of_this_machine(const HardwareAddress& address) {
+std::vector<HardwareAddress> own_hardware_addresses() {
+  std::vector<HardwareAddress> own;
   ifaddrs* first = nullptr;
-  if (getifaddrs(&first) != 0) return false;
+  if (getifaddrs(&first) != 0) return own;
   const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> all{first, freeifaddrs};
   for (const ifaddrs* it = first; it != nullptr; it = it->ifa_next) {
     if (it->ifa_addr == nullptr || it->ifa_addr->sa_family != AF_PACKET) continue;
     sockaddr_ll link{};
     std::memcpy(&link, it->ifa_addr, sizeof link);
-    if (std::equal(address.begin(), address.end(), std::begin(link.sll_addr))) return true;
+    std::copy_n(std::begin(link.sll_addr), ETH_ALEN, own.emplace_back().begin());
   }
-  return false;
+  return own;
 }
 
-sockaddr_ll place_of(const VirtualAddress& address, std::uint16_t protocol) {
+int index_of(const std::string& interface) {
+  return static_cast<int>(if_nametoindex(interface.c_str()));
+}
+
+sockaddr_ll place_of(int interface, std::uint16_t type) {
   sockaddr_ll place{};
   place.sll_family = AF_PACKET;
-  place.sll_protocol = htons(protocol);
-  place.sll_ifindex = static_cast<int>(if_nametoindex(address.interface.c_str()));
+  place.sll_protocol = htons(type);
+  place.sll_ifindex = interface;
   return place;
 }
 
@@ -74,15 +81,9 @@ void send_arp(const VirtualAddress& address, const HardwareAddress& here, const 
   std::ranges::copy(here, arp.arp_sha);
   std::ranges::copy(from, arp.arp_spa);
   std::ranges::copy(address.bytes, arp.arp_tpa);
-  sockaddr_ll all = place_of(address, ETH_P_ARP);
-  all.sll_halen = ETH_ALEN;
-  std::fill_n(std::begin(all.sll_addr), ETH_ALEN, std::uint8_t{0xff});
-  // Closing a packet socket blocks for an RCU grace period, often more than 10 ms, which could make
-  // the keeper miss a deadline. This one receives nothing, so it stays open.
-  static Descriptor out;
-  if (!out.is_open()) out = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  static_cast<void>(sendto(out.get(), &arp, sizeof arp, MSG_DONTWAIT,
-                           reinterpret_cast<const sockaddr*>(&all), sizeof all));
+  constexpr HardwareAddress broadcast{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+  send_frame(index_of(address.interface), ETH_P_ARP, broadcast,
+             {reinterpret_cast<const char*>(&arp), sizeof arp});
 }
 
 /// A neighbour advertisement or solicitation. Both have the same layout.
@@ -127,54 +128,77 @@ void send_icmp(const VirtualAddress& address, const NeighbourMessage& message, c
 /// ff02::1, the all-nodes multicast address.
 constexpr in6_addr all_nodes{.__in6_u = {{0xff, 0x02, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}}};
 
-/// A BPF socket filter that accepts a packet only if it contains all the expected values.
-class Filter {
+/// Where an announcement has the address. Both ARP requests and replies carry their sender's.
+std::size_t offset_of_claim(int family) {
+  return family == AF_INET ? offsetof(ether_arp, arp_spa)
+                           : sizeof(ip6_hdr) + offsetof(nd_neighbor_advert, nd_na_target);
+}
+
+/// A BPF socket filter for announcements. It compares only the last four bytes of an address, so
+/// that the program for 64 IPv6 addresses stays within the kernel's size limit.
+class ClaimFilter {
  public:
-  void expect(std::uint16_t size, std::size_t offset, std::uint32_t value) {
-    values_.push_back({size, static_cast<std::uint32_t>(offset), value});
-  }
-  void expect(std::size_t offset, const std::string& bytes) {
-    for (std::size_t i = 0; i < bytes.size(); i += 4) {
-      std::uint32_t word = 0;
-      std::memcpy(&word, bytes.data() + i, sizeof word);
-      expect(BPF_W, offset + i, ntohl(word));
+  /// A neighbour advertisement with a hop limit below 255 has crossed a router and is ignored.
+  explicit ClaimFilter(int family) {
+    if (family == AF_INET6) {
+      expect_byte(offsetof(ip6_hdr, ip6_nxt), IPPROTO_ICMPV6);
+      expect_byte(offsetof(ip6_hdr, ip6_hlim), 255);
+      expect_byte(sizeof(ip6_hdr), ND_NEIGHBOR_ADVERT);
     }
+    const std::size_t skipped = family == AF_INET ? 0 : sizeof(in6_addr) - sizeof(std::uint32_t);
+    load(BPF_W, offset_of_claim(family) + skipped);
   }
-  void attach_to(int socket) const {
-    std::vector<sock_filter> program;
-    for (const Value& it : values_) {
-      program.push_back(BPF_STMT(std::uint16_t(BPF_LD | BPF_ABS | it.size), it.offset));
-      program.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, it.value, 1, 0));
-      program.push_back(BPF_STMT(BPF_RET | BPF_K, 0));
-    }
-    program.push_back(BPF_STMT(BPF_RET | BPF_K, 0xffff));
-    const sock_fprog whole{.len = static_cast<std::uint16_t>(program.size()),
-                           .filter = program.data()};
+  void accept(const VirtualAddress& address) {
+    std::uint32_t word = 0;
+    std::memcpy(&word, address.bytes.data() + address.bytes.size() - sizeof word, sizeof word);
+    program_.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(word), 0, 1));
+    program_.push_back(BPF_STMT(BPF_RET | BPF_K, 0xffff));
+  }
+  void attach_to(int socket) {
+    program_.push_back(BPF_STMT(BPF_RET | BPF_K, 0));
+    const sock_fprog whole{.len = static_cast<std::uint16_t>(program_.size()),
+                           .filter = program_.data()};
     setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &whole, sizeof whole);
   }
 
  private:
-  struct Value {
-    std::uint16_t size;
-    std::uint32_t offset;
-    std::uint32_t value;
-  };
-  std::vector<Value> values_;
+  void load(std::uint16_t size, std::size_t offset) {
+    program_.push_back(BPF_STMT(std::uint16_t(BPF_LD | BPF_ABS | size), std::uint32_t(offset)));
+  }
+  void expect_byte(std::size_t offset, std::uint8_t value) {
+    load(BPF_B, offset);
+    program_.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0));
+    program_.push_back(BPF_STMT(BPF_RET | BPF_K, 0));
+  }
+
+  std::vector<sock_filter> program_;
 };
 
-/// Both ARP requests and replies carry the sender's address. A neighbour advertisement with a hop
-/// limit below 255 has crossed a router and is ignored.
-Filter claims_of(const VirtualAddress& address) {
-  Filter filter;
-  if (address.family == AF_INET) {
-    filter.expect(offsetof(ether_arp, arp_spa), address.bytes);
-    return filter;
+/// An announcement as it was received.
+struct Announcement {
+  std::string address;  ///< 4 or 16 bytes.
+  HardwareAddress sender{};
+};
+
+/// Empties the socket's buffer, unless a flood refills it as fast.
+std::vector<Announcement> read_announcements(const Descriptor& socket, int family) {
+  constexpr int reads_max = 1024;
+  const std::size_t size = family == AF_INET ? sizeof(in_addr) : sizeof(in6_addr);
+  std::vector<Announcement> all;
+  for (int i = 0; i < reads_max; ++i) {
+    std::array<char, sizeof(ip6_hdr) + sizeof(nd_neighbor_advert)> packet{};
+    sockaddr_ll from{};
+    socklen_t length = sizeof from;
+    if (recvfrom(socket.get(), packet.data(), packet.size(), MSG_DONTWAIT,
+                 reinterpret_cast<sockaddr*>(&from), &length) < 0) {
+      if (errno == ENETDOWN) continue;  // reported once after the interface has gone down
+      break;
+    }
+    if (from.sll_pkttype == PACKET_OUTGOING) continue;
+    all.push_back({.address = {packet.data() + offset_of_claim(family), size}});
+    std::copy_n(std::begin(from.sll_addr), ETH_ALEN, all.back().sender.begin());
   }
-  filter.expect(BPF_B, offsetof(ip6_hdr, ip6_nxt), IPPROTO_ICMPV6);
-  filter.expect(BPF_B, offsetof(ip6_hdr, ip6_hlim), 255);
-  filter.expect(BPF_B, sizeof(ip6_hdr), ND_NEIGHBOR_ADVERT);
-  filter.expect(sizeof(ip6_hdr) + offsetof(nd_neighbor_advert, nd_na_target), address.bytes);
-  return filter;
+  return all;
 }
 
 /// Hosts use an address as a gateway only while all its advertisements have the Router flag. A
@@ -188,6 +212,19 @@ bool is_router(const std::string& interface) {
 
 }  // namespace
 
+void send_frame(int interface, std::uint16_t type, const HardwareAddress& to,
+                std::string_view payload) {
+  sockaddr_ll place = place_of(interface, type);
+  place.sll_halen = ETH_ALEN;
+  std::ranges::copy(to, std::begin(place.sll_addr));
+  // Closing a packet socket blocks for an RCU grace period, often more than 10 ms, which could make
+  // the keeper miss a deadline. This one receives nothing, so it stays open.
+  static Descriptor out;
+  if (!out.is_open()) out = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  static_cast<void>(sendto(out.get(), payload.data(), payload.size(), MSG_DONTWAIT,
+                           reinterpret_cast<const sockaddr*>(&place), sizeof place));
+}
+
 void announce_address(const VirtualAddress& address) {
   const auto here = hardware_address(address.interface);
   if (!here) return;
@@ -199,43 +236,68 @@ void announce_address(const VirtualAddress& address) {
   send_icmp(address, message, all_nodes, address.bytes);
 }
 
-/// Attaches the filter before binding, so that no unfiltered packet gets through.
-ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {
-  if (!hardware_address(address.interface)) return;
-  socket_ = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  claims_of(address).attach_to(socket_.get());
-  const sockaddr_ll place = place_of(address, address.family == AF_INET ? ETH_P_ARP : ETH_P_IPV6);
-  if (bind(socket_.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) != 0) {
-    socket_.close();
+/// The socket receives nothing until it is bound, so no unfiltered packet gets through.
+ArpNdpProbe::Receiver ArpNdpProbe::open_receiver(const VirtualAddress& address) const {
+  Receiver receiver{address.interface, address.family,
+                    Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)}};
+  ClaimFilter filter{address.family};
+  for (const VirtualAddress& it : addresses_) {
+    if (receiver.covers(it)) filter.accept(it);
+  }
+  filter.attach_to(receiver.socket.get());
+  return receiver;
+}
+
+/// Binds every time, because a socket goes deaf if its interface is deleted and created again.
+/// Binding to the same interface as before has no effect.
+void ArpNdpProbe::listen() {
+  std::erase_if(receivers_, [](const Receiver& it) { return !it.socket.is_open(); });
+  for (const VirtualAddress& address : addresses_) {
+    const auto covers = [&address](const Receiver& it) { return it.covers(address); };
+    if (std::ranges::none_of(receivers_, covers)) receivers_.push_back(open_receiver(address));
+  }
+  for (const Receiver& it : receivers_) {
+    static_cast<void>(read_announcements(it.socket, it.family));
+    if (!hardware_address(it.interface)) continue;
+    const sockaddr_ll place =
+        place_of(index_of(it.interface), it.family == AF_INET ? ETH_P_ARP : ETH_P_IPV6);
+    static_cast<void>(
+        bind(it.socket.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place));
   }
 }
 
-/// The request's source address is either unspecified or unique to this machine, so it does not
+/// A request's source address is either unspecified or unique to this machine, so it does not
 /// change any neighbour's view of the virtual IP.
-void ArpNdpProbe::send_request() const {
-  const auto here = hardware_address(address_.interface);
-  if (!here) return;
-  if (address_.family == AF_INET) {
-    return send_arp(address_, *here, std::string(sizeof(in_addr), '\0'));
+void ArpNdpProbe::send_requests() const {
+  for (const VirtualAddress& it : addresses_) {
+    const auto here = hardware_address(it.interface);
+    if (!here) continue;
+    if (it.family == AF_INET) {
+      send_arp(it, *here, std::string(sizeof(in_addr), '\0'));
+      continue;
+    }
+    in6_addr all_who_may_have{};
+    std::ranges::copy(multicast_group(it), all_who_may_have.s6_addr);
+    send_icmp(it, message_about(it, *here, ND_NEIGHBOR_SOLICIT, ND_OPT_SOURCE_LINKADDR),
+              all_who_may_have, std::nullopt);
   }
-  in6_addr all_who_may_have{};
-  std::ranges::copy(multicast_group(address_), all_who_may_have.s6_addr);
-  send_icmp(address_, message_about(address_, *here, ND_NEIGHBOR_SOLICIT, ND_OPT_SOURCE_LINKADDR),
-            all_who_may_have, std::nullopt);
 }
 
-std::optional<HardwareAddress> ArpNdpProbe::next_announcer() const {
-  std::array<char, 1> start{};
-  sockaddr_ll from{};
-  while (true) {
-    socklen_t size = sizeof from;
-    const ssize_t got = recvfrom(socket_.get(), start.data(), start.size(), MSG_DONTWAIT,
-                                 reinterpret_cast<sockaddr*>(&from), &size);
-    if (got < 0) return std::nullopt;
-    HardwareAddress sender{};
-    std::copy_n(std::begin(from.sll_addr), sender.size(), sender.begin());
-    if (from.sll_pkttype != PACKET_OUTGOING && !is_of_this_machine(sender)) return sender;
+std::vector<ArpNdpProbe::Claim> ArpNdpProbe::read_claims() const {
+  std::vector<Claim> claims;
+  for (const Receiver& receiver : receivers_) {
+    for (const Announcement& heard : read_announcements(receiver.socket, receiver.family)) {
+      const auto address = std::ranges::find_if(addresses_, [&](const VirtualAddress& it) {
+        return it.bytes == heard.address && receiver.covers(it);
+      });
+      if (address == addresses_.end()) continue;
+      claims.push_back({static_cast<std::size_t>(address - addresses_.begin()), heard.sender});
+    }
   }
+  if (claims.empty()) return claims;
+  const std::vector<HardwareAddress> own = own_hardware_addresses();
+  std::erase_if(claims, [&own](const Claim& it) { return std::ranges::count(own, it.sender) > 0; });
+  return claims;
 }
 
 }  // namespace duckduckgoose::os

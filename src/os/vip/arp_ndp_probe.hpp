@@ -1,8 +1,12 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "os/descriptor.hpp"
 #include "os/vip/virtual_address.hpp"
@@ -12,25 +16,49 @@ namespace duckduckgoose::os {
 /// An Ethernet MAC address.
 using HardwareAddress = std::array<std::uint8_t, 6>;
 
-/// Uses ARP or NDP to detect other machines on the link that have a given IP address. A machine
-/// announces an address on acquiring it, and in reply to a request. On an interface without a
-/// hardware address, the probe detects nothing.
+/// Sends an Ethernet frame of this EtherType without blocking.
+void send_frame(int interface, std::uint16_t type, const HardwareAddress& to,
+                std::string_view payload);
+
+/// Uses ARP or NDP to detect other machines on the link that have one of the given IP addresses. A
+/// machine announces an address on acquiring it, and in reply to a request. On an interface without
+/// a hardware address, the probe detects nothing.
+///
+/// Destroying a probe blocks for 10 ms or more per interface, so keep it and call listen() again.
 class ArpNdpProbe {
  public:
-  /// Starts listening for announcements of the address.
-  explicit ArpNdpProbe(const VirtualAddress& address);
+  explicit ArpNdpProbe(std::vector<VirtualAddress> addresses) : addresses_{std::move(addresses)} {}
 
-  /// Sends a request to the whole link. Any machine that has the address replies immediately.
-  void send_request() const;
+  /// Starts listening for announcements of the addresses, and discards any earlier ones.
+  void listen();
 
-  /// Returns the MAC address from the next announcement by another machine, without blocking. None:
-  /// no more announcements have arrived.
-  [[nodiscard]] std::optional<HardwareAddress> next_announcer() const;
+  /// Sends a request for each address to its whole link. Any machine that has the address replies
+  /// immediately.
+  void send_requests() const;
+
+  /// Another machine's announcement of an address.
+  struct Claim {
+    std::size_t index = 0;  ///< The position of the address in the constructor's list.
+    HardwareAddress sender{};
+  };
+  /// Returns the announcements that have arrived since the last call or listen(), without blocking.
+  [[nodiscard]] std::vector<Claim> read_claims() const;
 
  private:
-  VirtualAddress address_;
-  /// Receives only packets that announce the address.
-  Descriptor socket_;
+  /// Receives the announcements of one address family on one interface.
+  struct Receiver {
+    std::string interface;
+    int family = 0;
+    Descriptor socket;
+
+    [[nodiscard]] bool covers(const VirtualAddress& address) const {
+      return address.interface == interface && address.family == family;
+    }
+  };
+  [[nodiscard]] Receiver open_receiver(const VirtualAddress& address) const;
+
+  std::vector<VirtualAddress> addresses_;
+  std::vector<Receiver> receivers_;
 };
 
 }  // namespace duckduckgoose::os

@@ -7,8 +7,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "os/descriptor.hpp"
-
 /// Source: netlink(7); for error messages, NLMSGERR_ATTR_MSG in the kernel's netlink.h.
 namespace duckduckgoose::os {
 namespace {
@@ -16,14 +14,14 @@ namespace {
 /// How many times to try a dump that is interrupted by concurrent changes.
 constexpr int attempts_max = 3;
 
-Descriptor open_and_send(int protocol, const std::string& bytes) {
+Descriptor open_netlink(int protocol) {
   Descriptor kernel{socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol)};
+  if (!kernel.is_open()) return kernel;
   constexpr int on = 1;
   // The first option enables error messages, and the second omits the copy of the request that
   // would precede them. A kernel without these options returns just the error number.
   setsockopt(kernel.get(), SOL_NETLINK, NETLINK_EXT_ACK, &on, sizeof on);
   setsockopt(kernel.get(), SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof on);
-  if (kernel.is_open() && send(kernel.get(), bytes.data(), bytes.size(), 0) < 0) kernel.close();
   return kernel;
 }
 
@@ -73,29 +71,39 @@ std::string NetlinkRequest::bytes() const {
   return all;
 }
 
+/// First discards the responses that an earlier request left unread after an error.
+bool NetlinkSocket::send(const std::string& bytes) {
+  if (socket_.is_open()) {
+    while (recv(socket_.get(), nullptr, 0, MSG_DONTWAIT) >= 0 || errno == ENOBUFS) {
+    }
+  } else {
+    socket_ = open_netlink(protocol_);
+  }
+  return socket_.is_open() && ::send(socket_.get(), bytes.data(), bytes.size(), 0) >= 0;
+}
+
 /// The kernel applies the changes and queues its responses before send(2) returns. Each request
 /// gets its own response, and the earlier responses report success even if a later error rolls back
 /// the batch.
-KernelResponse send_change(int protocol, const std::string& requests) {
-  const Descriptor kernel = open_and_send(protocol, requests);
-  if (!kernel.is_open()) return {.error = errno};
+KernelResponse NetlinkSocket::send_change(const std::string& requests) {
+  if (!send(requests)) return {.error = errno};
   std::array<char, 1024> bytes{};
   for (bool is_first = true;; is_first = false) {
-    const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
     if (got < 0) return {.error = errno == EAGAIN && !is_first ? 0 : errno};
     KernelResponse answer = read_answer({bytes.data(), static_cast<std::size_t>(got)});
     if (answer.error != 0) return answer;
   }
 }
 
-std::optional<std::vector<std::string>> query(int protocol, const NetlinkRequest& request) {
+std::optional<std::vector<std::string>> NetlinkSocket::query(const NetlinkRequest& request) {
   std::array<char, 32768> bytes{};
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
-    const Descriptor kernel = open_and_send(protocol, request.bytes());
+    if (!send(request.bytes())) return std::nullopt;
     std::vector<std::string> list;
     ListState state = ListState::goes_on;
     while (state == ListState::goes_on) {
-      const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+      const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
       if (got <= 0) return std::nullopt;
       state = read_list({bytes.data(), static_cast<std::size_t>(got)}, list);
     }

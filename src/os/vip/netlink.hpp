@@ -11,6 +11,8 @@
 #include <type_traits>
 #include <vector>
 
+#include "os/descriptor.hpp"
+
 namespace duckduckgoose::os {
 
 /// A netlink request with its attributes. Source: netlink(7).
@@ -65,17 +67,32 @@ struct KernelResponse {
   std::string text{};  ///< The kernel's error message, if any.
 };
 
-/// Sends one or more change requests, each of which needs NLM_F_ACK. If one fails, returns the
-/// response to that request.
-[[nodiscard]] KernelResponse send_change(int protocol, const std::string& requests);
-[[nodiscard]] inline KernelResponse send_change(int protocol, const NetlinkRequest& request) {
-  return send_change(protocol, request.bytes());
-}
+/// A connection to the kernel, for any number of requests.
+class NetlinkSocket {
+ public:
+  explicit NetlinkSocket(int protocol) : protocol_{protocol} {}
 
-/// Sends a query and returns the payload of each response message. None: the kernel rejected the
-/// query, or concurrent changes interrupted the dump too many times.
-[[nodiscard]] std::optional<std::vector<std::string>> query(int protocol,
-                                                            const NetlinkRequest& request);
+  /// Sends one or more change requests, each of which needs NLM_F_ACK. If one fails, returns the
+  /// response to that request.
+  [[nodiscard]] KernelResponse send_change(const std::string& requests);
+
+  /// Sends a query and returns the payload of each response message. None: the kernel rejected the
+  /// query, or concurrent changes interrupted the dump too many times.
+  [[nodiscard]] std::optional<std::vector<std::string>> query(const NetlinkRequest& request);
+
+ private:
+  [[nodiscard]] bool send(const std::string& bytes);
+
+  int protocol_;
+  Descriptor socket_;  ///< Opened by the first request.
+};
+
+[[nodiscard]] inline KernelResponse send_change(int protocol, const NetlinkRequest& request) {
+  return NetlinkSocket{protocol}.send_change(request.bytes());
+}
+[[nodiscard]] inline auto query(int protocol, const NetlinkRequest& request) {
+  return NetlinkSocket{protocol}.query(request);
+}
 
 /// Returns the value of the first attribute of this `type` in `content`, or an empty view if there
 /// is none. `content` is the payload of a netlink message. The attributes follow a fixed structure

@@ -11,8 +11,6 @@
 
 #include <array>
 
-#include "os/vip/netlink.hpp"
-
 namespace duckduckgoose::os::nft {
 namespace {
 
@@ -68,11 +66,12 @@ std::string request(std::uint16_t type, std::uint16_t flags, const nfgenmsg& hea
   made.append(attributes);
   return made.bytes();
 }
-bool exists(std::uint8_t question, Family family, const std::string& attributes) {
+bool exists(NetlinkSocket& kernel, std::uint8_t question, Family family,
+            const std::string& attributes) {
   NetlinkRequest made{static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | question), 0,
                       head_of(family)};
   made.append(attributes);
-  return query(NETLINK_NETFILTER, made).has_value();
+  return kernel.query(made).has_value();
 }
 
 }  // namespace
@@ -167,20 +166,21 @@ void Batch::add_rule(const std::string& chain, const std::string& parts) {
       text(NFTA_RULE_CHAIN, chain) + nested(NFTA_RULE_EXPRESSIONS, parts));
 }
 
-bool Batch::commit() const {
+KernelResponse Batch::commit(NetlinkSocket& kernel) const {
   const nfgenmsg system{
       .nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0, .res_id = htons(NFNL_SUBSYS_NFTABLES)};
   const std::string batch = request(NFNL_MSG_BATCH_BEGIN, 0, system, {}) + requests_ +
                             request(NFNL_MSG_BATCH_END, 0, system, {});
-  return send_change(NETLINK_NETFILTER, batch).error == 0;
+  return kernel.send_change(batch);
 }
 
-bool has_table(Family family, const std::string& table) {
-  return exists(NFT_MSG_GETTABLE, family, text(NFTA_TABLE_NAME, table));
+bool has_table(NetlinkSocket& kernel, Family family, const std::string& table) {
+  return exists(kernel, NFT_MSG_GETTABLE, family, text(NFTA_TABLE_NAME, table));
 }
 
-bool has_chain(Family family, const std::string& table, const std::string& chain) {
-  return exists(NFT_MSG_GETCHAIN, family,
+bool has_chain(NetlinkSocket& kernel, Family family, const std::string& table,
+               const std::string& chain) {
+  return exists(kernel, NFT_MSG_GETCHAIN, family,
                 text(NFTA_CHAIN_TABLE, table) + text(NFTA_CHAIN_NAME, chain));
 }
 

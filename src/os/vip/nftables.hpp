@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/types.hpp"
+#include "os/vip/netlink.hpp"
 
 /// Builds nftables rules in the kernel's binary format, in such a way that nft(8) can list them and
 /// reload that listing.
@@ -67,8 +68,8 @@ class Batch {
   void add_chain(const std::string& name, Hook hook);
   void add_rule(const std::string& chain, const std::string& parts);
 
-  /// Sends all changes to the kernel. False: it rejected one, so none was applied.
-  [[nodiscard]] bool commit() const;
+  /// Sends all changes to the kernel. If it rejects one, none is applied.
+  [[nodiscard]] KernelResponse commit(NetlinkSocket& kernel) const;
 
  private:
   void add(std::uint8_t type, std::uint16_t name_type, const std::string& attributes = {});
@@ -78,7 +79,8 @@ class Batch {
   std::string requests_;
 };
 
-[[nodiscard]] bool has_table(Family family, const std::string& table);
-[[nodiscard]] bool has_chain(Family family, const std::string& table, const std::string& chain);
+[[nodiscard]] bool has_table(NetlinkSocket& kernel, Family family, const std::string& table);
+[[nodiscard]] bool has_chain(NetlinkSocket& kernel, Family family, const std::string& table,
+                             const std::string& chain);
 
 }  // namespace duckduckgoose::os::nft

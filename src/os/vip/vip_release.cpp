@@ -1,60 +1,61 @@
 #include "os/vip/vip_release.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace duckduckgoose::os {
 namespace {
 
-/// The time budget per call for resetting connections, across all addresses. The process can do
-/// nothing else during that time.
+/// The time budget per call for resetting connections. The process can do nothing else during
+/// that time.
 constexpr Duration reset_time_per_call = std::chrono::milliseconds{2};
 
 }  // namespace
 
+/// Starts listening before releasing an address, because the next goose might announce it
+/// immediately.
 bool VipRelease::begin(Instant now) {
+  const AddressCache cache;
   bool are_closed = true;
-  for (const VirtualAddress& it : addresses_) are_closed = begin(it, now) && are_closed;
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    const VirtualAddress& address = addresses_[i];
+    const bool is_leaving = std::ranges::count(pending_, i, &PendingRelease::index) > 0;
+    if (is_leaving || !has_address(address, cache)) continue;
+    if (pending_.empty()) probe_.listen();
+    if (close_address(address)) {
+      pending_.push_back({.index = i, .since = now, .reset = ConnectionReset{address}});
+    } else if (!remove_address(address)) {
+      are_closed = false;
+    }
+  }
   return are_closed;
 }
 
-/// Starts listening before releasing the address, because the next goose might announce it
-/// immediately.
-bool VipRelease::begin(const VirtualAddress& address, Instant now) {
-  const bool is_leaving =
-      std::ranges::find(pending_, address, &PendingRelease::address) != pending_.end();
-  if (is_leaving || !has_address(address)) return true;
-  PendingRelease leaving{.address = address,
-                         .since = now,
-                         .probe = ArpNdpProbe{address},
-                         .reset = ConnectionReset{address}};
-  if (!close_address(address)) return remove_address(address);
-  pending_.push_back(std::move(leaving));
-  return true;
-}
-
+/// Resets or removes only one address per call, so that many of them do not block the process.
+/// Removal comes last, because the resets might need a route that is removed with another address.
+/// If an address cannot be removed, it expires anyway.
 void VipRelease::resume(Instant now) {
   if (pending_.empty()) return;
-  const Duration share = reset_time_per_call / static_cast<int>(pending_.size());
-  std::erase_if(pending_, [now, share](PendingRelease& it) { return resume(it, now, share); });
-}
-
-/// Returns true once there is nothing left to do for the address. If the address cannot be removed,
-/// it expires anyway.
-bool VipRelease::resume(PendingRelease& it, Instant now, Duration time_to_reset) {
-  // If the interface went down and came back up, the kernel has resumed receiving for the address.
-  static_cast<void>(close_address(it.address));
-  const bool is_due = it.reset_since || now >= it.since + timeout || it.probe.next_announcer();
-  if (!is_due) return false;
-  if (!it.reset_since) it.reset_since = now;
-  if (!it.reset.resume(time_to_reset) && now < *it.reset_since + reset_timeout) return false;
-  static_cast<void>(remove_address(it.address));
-  return true;
+  const std::vector<ArpNdpProbe::Claim> claims = probe_.read_claims();
+  for (PendingRelease& it : pending_) {
+    // If the interface went down and came back up, the kernel has resumed receiving for the
+    // address.
+    static_cast<void>(close_address(addresses_[it.index]));
+    if (std::ranges::count(claims, it.index, &ArpNdpProbe::Claim::index) > 0) it.is_claimed = true;
+  }
+  const auto due = std::ranges::find_if(pending_, [now](const PendingRelease& it) {
+    return !it.is_reset && (it.is_claimed || now >= it.since + timeout);
+  });
+  if (due != pending_.end())
+    due->is_reset = due->reset.resume(reset_time_per_call) || now >= due->since + reset_timeout;
+  if (!std::ranges::all_of(pending_, &PendingRelease::is_reset)) return;
+  static_cast<void>(remove_address(addresses_[pending_.back().index]));
+  pending_.pop_back();
 }
 
 bool VipRelease::finish() {
   pending_.clear();
-  return std::ranges::all_of(addresses_, remove_address);
+  const AddressCache cache;
+  return std::ranges::all_of(addresses_, [&](const auto& it) { return remove_address(it, cache); });
 }
 
 }  // namespace duckduckgoose::os

@@ -1,8 +1,7 @@
 #pragma once
 
 #include <chrono>
-#include <optional>
-#include <utility>
+#include <cstddef>
 #include <vector>
 
 #include "base/types.hpp"
@@ -34,7 +33,8 @@ class VipRelease {
   /// The interval at which the owner must call resume() while is_in_progress() is true.
   static constexpr Duration poll_interval = std::chrono::milliseconds{1};
 
-  explicit VipRelease(std::vector<VirtualAddress> addresses) : addresses_{std::move(addresses)} {}
+  explicit VipRelease(const std::vector<VirtualAddress>& addresses)
+      : addresses_{addresses}, probe_{addresses} {}
 
   /// Stops receiving packets for the addresses. False: at least one address might still be
   /// reachable here, so the caller must retry.
@@ -49,16 +49,15 @@ class VipRelease {
 
  private:
   struct PendingRelease {
-    VirtualAddress address;
+    std::size_t index = 0;  ///< The position of the address in `addresses_`.
     Instant since;
-    ArpNdpProbe probe;
-    std::optional<Instant> reset_since{};
     ConnectionReset reset;
+    bool is_claimed = false;  ///< Another machine has announced the address.
+    bool is_reset = false;
   };
-  [[nodiscard]] bool begin(const VirtualAddress& address, Instant now);
-  [[nodiscard]] static bool resume(PendingRelease& it, Instant now, Duration time_to_reset);
 
   std::vector<VirtualAddress> addresses_;
+  ArpNdpProbe probe_;
   std::vector<PendingRelease> pending_;
 };
 

@@ -14,6 +14,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <iterator>
 #include <system_error>
 #include <vector>
 
@@ -40,18 +41,6 @@ NetlinkRequest request(std::uint16_t type, std::uint16_t flags, const VirtualAdd
   return made;
 }
 
-/// An address configured on this machine.
-struct AddressHere {
-  std::string bytes;
-  unsigned interface = 0;
-  int prefix = 0;
-  /// True if the address has the combination of settings that only renew_address() uses: a host
-  /// prefix, and a finite lifetime with a preferred lifetime of zero.
-  bool is_ours = false;
-  /// IPv4 only: true if the kernel can pick this as a source address, regardless of its lifetime.
-  bool may_be_source = false;
-};
-
 AddressHere read_address(std::string_view content) {
   ifaddrmsg head{};
   std::memcpy(&head, content.data(), std::min(sizeof head, content.size()));
@@ -69,25 +58,14 @@ AddressHere read_address(std::string_view content) {
               head.ifa_scope == RT_SCOPE_UNIVERSE && (head.ifa_flags & IFA_F_SECONDARY) == 0};
 }
 
-/// Lists this machine's addresses in `family`. None: the query failed.
-std::optional<std::vector<AddressHere>> addresses_here(int family) {
-  ifaddrmsg head{};
-  head.ifa_family = static_cast<std::uint8_t>(family);
-  const auto answer = query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
-  if (!answer) return std::nullopt;
-  std::vector<AddressHere> all;
-  for (const std::string& it : *answer) all.push_back(read_address(it));
-  return all;
-}
-
 /// True if the interface's own IPv4 address was added after the virtual IP. For a route without a
 /// source address, the kernel picks the address in the gateway's subnet, or else the interface's
 /// first address. If it picks the virtual IP, outgoing connections break when the virtual IP moves.
-bool comes_before_own_one(const VirtualAddress& address) {
+bool comes_before_own_one(const VirtualAddress& address, const AddressCache& cache) {
   if (address.family != AF_INET) return false;
   const unsigned interface = if_nametoindex(address.interface.c_str());
   bool was_found = false;
-  for (const AddressHere& it : addresses_here(AF_INET).value_or(std::vector<AddressHere>{})) {
+  for (const AddressHere& it : cache.list(AF_INET)) {
     if (it.interface != interface || !it.may_be_source) continue;
     if (!it.is_ours) return was_found;
     was_found = was_found || it.bytes == address.bytes;
@@ -136,10 +114,10 @@ bool means_whole_network(const VirtualAddress& address, int prefix) {
 
 /// The kernel accepts a network or broadcast address, but no client could reach the goose on it.
 std::expected<void, std::string> check_that_a_machine_can_have(const VirtualAddress& address) {
+  const AddressCache cache;
   std::vector<int> prefixes{address.prefix.value_or(bits_of(address))};
   const unsigned interface = if_nametoindex(address.interface.c_str());
-  for (const AddressHere& it :
-       addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
+  for (const AddressHere& it : cache.list(address.family)) {
     const bool is_of_network =
         it.interface == interface &&
         network_address(it.bytes, it.prefix) == network_address(address.bytes, it.prefix);
@@ -167,6 +145,18 @@ bool take_prefix(std::string& text, VirtualAddress& address) {
 }
 
 }  // namespace
+
+const AddressCache::Listing& AddressCache::read(int family) const {
+  const auto [entry, is_new] = by_family_.try_emplace(family);
+  Listing& listing = entry->second;
+  if (!is_new) return listing;
+  ifaddrmsg head{};
+  head.ifa_family = static_cast<std::uint8_t>(family);
+  const auto answer = query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
+  listing.has_failed = !answer;
+  if (answer) std::ranges::transform(*answer, std::back_inserter(listing.all), read_address);
+  return listing;
+}
 
 std::expected<VirtualAddress, std::string> parse_virtual_address(std::string_view text) {
   const auto at = text.find('@');
@@ -243,10 +233,10 @@ std::expected<void, std::string> check_address_is_free(const VirtualAddress& add
   return check_no_local_conflict(address);
 }
 
-std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& address) {
+std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& address,
+                                                         const AddressCache& cache) {
   const unsigned interface = if_nametoindex(address.interface.c_str());
-  for (const AddressHere& it :
-       addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
+  for (const AddressHere& it : cache.list(address.family)) {
     const bool is_elsewhere = is_link_local(address) && it.interface != interface;
     if (it.bytes != address.bytes || it.is_ours || is_elsewhere) continue;
     return std::unexpected(
@@ -260,10 +250,11 @@ std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& a
 /// Checks ownership on every call, because the request would otherwise put an expiry on an address
 /// that another program has configured permanently.
 std::expected<void, std::string> renew_address(const VirtualAddress& address,
-                                               std::chrono::seconds lifetime) {
-  if (auto free = check_no_local_conflict(address); !free) return free;
+                                               std::chrono::seconds lifetime,
+                                               const AddressCache& cache) {
+  if (auto free = check_no_local_conflict(address, cache); !free) return free;
   // Re-adding the address moves it to the end of the interface's list.
-  if (comes_before_own_one(address)) {
+  if (comes_before_own_one(address, cache)) {
     static_cast<void>(send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
   }
   NetlinkRequest add = request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, address);
@@ -286,10 +277,10 @@ std::expected<void, std::string> renew_address(const VirtualAddress& address,
   return {};
 }
 
-bool has_address(const VirtualAddress& address) {
-  const auto all = addresses_here(address.family);
+bool has_address(const VirtualAddress& address, const AddressCache& cache) {
+  if (cache.has_failed(address.family)) return true;
   const unsigned interface = if_nametoindex(address.interface.c_str());
-  return !all || std::ranges::any_of(*all, [&](const AddressHere& it) {
+  return std::ranges::any_of(cache.list(address.family), [&](const AddressHere& it) {
     return it.is_ours && it.bytes == address.bytes && it.interface == interface;
   });
 }
@@ -309,8 +300,8 @@ bool close_address(const VirtualAddress& address) {
   return error == 0 || error == ESRCH || error == EADDRNOTAVAIL || error == ENODEV;
 }
 
-bool remove_address(const VirtualAddress& address) {
-  if (has_address(address)) {
+bool remove_address(const VirtualAddress& address, const AddressCache& cache) {
+  if (has_address(address, cache)) {
     static_cast<void>(send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
     if (has_address(address)) return false;
   }
@@ -318,15 +309,14 @@ bool remove_address(const VirtualAddress& address) {
   return true;
 }
 
-Reachability reachability(const VirtualAddress& address) {
+Reachability reachability(const VirtualAddress& address, const AddressCache& cache) {
   const auto flags = flags_of_interface(address);
   if (address.prefix || is_link_local(address) || !flags) return Reachability::network;
   if ((*flags & IFF_LOOPBACK) != 0) return Reachability::local_only;
   if (lacks_arp(address)) return Reachability::network;
   const unsigned interface = if_nametoindex(address.interface.c_str());
   bool has_other = false;
-  for (const AddressHere& it :
-       addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
+  for (const AddressHere& it : cache.list(address.family)) {
     const bool is_link_local_one = is_link_local({.family = address.family, .bytes = it.bytes});
     if (it.interface != interface || it.is_ours || is_link_local_one) continue;
     has_other = true;

@@ -3,9 +3,11 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/types.hpp"
 
@@ -24,6 +26,36 @@ struct VirtualAddress {
   /// True if an AddressGuard (firewall rules that follow the lease) works for this address.
   bool is_guarded = false;
   bool operator==(const VirtualAddress&) const = default;
+};
+
+/// An address configured on this machine.
+struct AddressHere {
+  std::string bytes;
+  unsigned interface = 0;
+  int prefix = 0;
+  /// True if the address has the combination of settings that only renew_address() uses: a host
+  /// prefix, and a finite lifetime with a preferred lifetime of zero.
+  bool is_ours = false;
+  /// IPv4 only: true if the kernel can pick this as a source address, regardless of its lifetime.
+  bool may_be_source = false;
+};
+
+/// Lets one pass over many virtual IPs list this machine's addresses only once. The list is never
+/// updated, so each pass needs a new cache.
+class AddressCache {
+ public:
+  /// This machine's addresses in `family`. Empty if the query failed.
+  [[nodiscard]] const std::vector<AddressHere>& list(int family) const { return read(family).all; }
+  [[nodiscard]] bool has_failed(int family) const { return read(family).has_failed; }
+
+ private:
+  struct Listing {
+    std::vector<AddressHere> all;
+    bool has_failed = false;
+  };
+  [[nodiscard]] const Listing& read(int family) const;
+
+  mutable std::map<int, Listing> by_family_;
 };
 
 /// Parses "10.0.0.5@eth0" or "2001:db8::5/64@eth0". The error is a phrase such as "is ..." or "has
@@ -47,7 +79,7 @@ struct VirtualAddress {
 
 /// Checks only that no other program has configured the address on this machine.
 [[nodiscard]] std::expected<void, std::string> check_no_local_conflict(
-    const VirtualAddress& address);
+    const VirtualAddress& address, const AddressCache& cache = {});
 
 /// The timeout for resetting a released address's TCP connections. An IPv6 address's route outlives
 /// the address by this long, because the kernel needs the route to send the resets.
@@ -56,10 +88,11 @@ inline constexpr std::chrono::seconds reset_timeout{5};
 /// Adds or renews the address and its route, both expiring after `lifetime`. Fails if the kernel
 /// rejects the request, or if another program has configured the address on this machine.
 [[nodiscard]] std::expected<void, std::string> renew_address(const VirtualAddress& address,
-                                                             std::chrono::seconds lifetime);
+                                                             std::chrono::seconds lifetime,
+                                                             const AddressCache& cache = {});
 
 /// True if this machine has the address and renew_address() added it. Also true if the query fails.
-[[nodiscard]] bool has_address(const VirtualAddress& address);
+[[nodiscard]] bool has_address(const VirtualAddress& address, const AddressCache& cache = {});
 
 /// True if this machine has the IP address `ip`, and renew_address() did not add it. Needs no
 /// capability.
@@ -72,7 +105,7 @@ inline constexpr std::chrono::seconds reset_timeout{5};
 
 /// Removes the address and its route if renew_address() added them. False: the address is still
 /// present.
-[[nodiscard]] bool remove_address(const VirtualAddress& address);
+[[nodiscard]] bool remove_address(const VirtualAddress& address, const AddressCache& cache = {});
 
 /// Tells the neighbours that this machine now has the address. A neighbour that misses the
 /// announcement resolves the address again on its own, seconds or minutes later.
@@ -88,6 +121,7 @@ enum class Reachability : std::uint8_t {
   /// Unreachable from most machines, because it is outside all of its interface's subnets.
   outside_subnet,
 };
-[[nodiscard]] Reachability reachability(const VirtualAddress& address);
+[[nodiscard]] Reachability reachability(const VirtualAddress& address,
+                                        const AddressCache& cache = {});
 
 }  // namespace duckduckgoose::os

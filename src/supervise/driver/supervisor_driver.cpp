@@ -69,8 +69,8 @@ void SupervisorDriver::start() {
     if (!os::has_guarded_vips(context_.workload->programs)) {
       context_.log.warn(
           "address",
-          "virtual IP failover will take up to 1.5 s longer if this machine becomes unreachable: "
-          "either nftables is unavailable or the virtual IP is on the loopback interface");
+          "virtual IP failover will take up to 1.5 s longer if this machine becomes unreachable: " +
+              context_.workload->why_unguarded);
     }
     vip_monitor_->poll();
   }
@@ -300,6 +300,8 @@ void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
   }
   if (const auto* const probe = std::get_if<keeper::AddressProbed>(&message))
     vip_monitor_->on_probe(*probe);
+  if (const auto* const refusal = std::get_if<keeper::GuardRefused>(&message))
+    vip_monitor_->on_guard_refused(*refusal);
   std::visit(
       [this](const auto& it) {
         if constexpr (std::is_constructible_v<Supervisor::Event, decltype(it)>) post(it);

@@ -20,10 +20,10 @@ const std::string topic = "address elsewhere";
 constexpr Duration link_down_poll_interval = std::chrono::milliseconds{200};
 
 /// A sentence on why other machines cannot reach this address. Empty: they can.
-std::string why_unreachable(const os::VirtualAddress& it) {
+std::string why_unreachable(const os::VirtualAddress& it, const os::AddressCache& cache) {
   const int usual = it.family == AF_INET ? 24 : 64;
   const int whole = it.family == AF_INET ? 32 : 128;
-  switch (os::reachability(it)) {
+  switch (os::reachability(it, cache)) {
     case os::Reachability::network:
       return {};
     case os::Reachability::local_only:
@@ -58,13 +58,14 @@ struct VipMonitor::KernelReport {
   std::atomic<bool> is_complete = false;
 
   void query(const std::vector<os::VirtualAddress>& addresses) {
+    const os::AddressCache cache;
     for (const os::VirtualAddress& it : addresses) {
-      const auto free = os::check_no_local_conflict(it);
+      const auto free = os::check_no_local_conflict(it, cache);
       if (!free && set_by_others.empty()) set_by_others = free.error();
       if (os::is_link_down(it))
         link_down =
             it.interface + " is down or missing, so " + it.text + " is unreachable on this machine";
-      if (std::string why = why_unreachable(it); !why.empty())
+      if (std::string why = why_unreachable(it, cache); !why.empty())
         unreachable.push_back(std::move(why));
     }
     is_complete = true;
@@ -109,6 +110,7 @@ void VipMonitor::poll_now() {
 void VipMonitor::on_added() {
   report_.reset();  // discard any query in progress, which is now stale
   duplicate_warning_.clear();
+  guard_warning_.clear();
   is_reachability_logged_ = false;
   poll();
 }
@@ -178,8 +180,16 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   if (duplicate_warning_ != before) listener_.on_change();
 }
 
+/// A spare installs its rules in advance, so the operator learns of this before a failover fails.
+void VipMonitor::on_guard_refused(const keeper::GuardRefused& refusal) {
+  if (std::exchange(guard_warning_, refusal.message) == refusal.message) return;
+  log_.warn("address", guard_warning_);
+  listener_.on_change();
+}
+
 const std::string& VipMonitor::trouble() const {
   if (!link_down_warning_.empty()) return link_down_warning_;
+  if (!guard_warning_.empty() && !listener_.has_addresses()) return guard_warning_;
   if (!conflict_warning_.empty() || !listener_.has_addresses()) return conflict_warning_;
   return duplicate_warning_.empty() ? no_route_warning_ : duplicate_warning_;
 }

@@ -35,6 +35,7 @@ class VipMonitor {
   void on_added();
   /// Handles the result of the keeper's probe for other machines with one of the addresses.
   void on_probe(const keeper::AddressProbed& probe);
+  void on_guard_refused(const keeper::GuardRefused& refusal);
 
   /// True if another program, such as keepalived, has added one of the addresses here.
   [[nodiscard]] bool has_local_conflict() const { return !conflict_warning_.empty(); }
@@ -62,6 +63,7 @@ class VipMonitor {
   std::string conflict_warning_;        ///< Another program has added an address to this machine.
   std::string no_route_warning_;        ///< Other machines have no route to an address.
   std::string link_down_warning_;       ///< An interface is down.
+  std::string guard_warning_;           ///< The kernel has refused the nftables rules.
   bool is_reachability_logged_ = true;  ///< Reachability has been logged since the last on_added().
   /// The report that the thread fills in. Null: no query is in progress.
   std::shared_ptr<KernelReport> report_;

@@ -199,6 +199,7 @@ void Keeper::maintain_vips() {
   const bool were_here = vip_holder_->has_addresses();
   const auto kept = vip_holder_->maintain(*last_beat_);
   if (!kept) host_.log_error(kept.error());
+  if (const auto refusal = vip_holder_->take_refusal()) host_.notify(*refusal);
   const bool has_changed = !kept || (!were_here && vip_holder_->has_addresses());
   if (has_changed) host_.notify(AddressResult{kept.has_value()});
   if (const auto probe = vip_holder_->probe_result()) host_.notify(*probe);

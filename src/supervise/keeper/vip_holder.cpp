@@ -1,24 +1,14 @@
 #include "supervise/keeper/vip_holder.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
+#include <cstdint>
 #include <utility>
 
 #include "supervise/keeper_core/vip_timing.hpp"
 
 namespace duckduckgoose::keeper {
 namespace {
-
-/// When to announce an address to the neighbours after adding it. The announcement is repeated
-/// because packets can be lost, and a switch can be slow to learn which port leads here.
-constexpr std::array<Duration, 4> announce_after{
-    std::chrono::milliseconds{0}, std::chrono::milliseconds{100}, std::chrono::milliseconds{1100},
-    std::chrono::milliseconds{3000}};
-/// After the initial announcements, one is sent at this interval. If the previous holder is a
-/// paused VM, it can resume at any time and answer the ARP requests that have queued up. This
-/// machine cannot see those replies, and a router might cache them for hours.
-constexpr Duration announce_interval = std::chrono::seconds{2};
 
 /// The delay between adding an address and the first probe for conflicts. Until then, a stale
 /// packet from the previous goose's machine might still be in flight.
@@ -29,6 +19,15 @@ constexpr Duration probe_interval = std::chrono::seconds{10};
 constexpr Duration probe_timeout = std::chrono::milliseconds{500};
 constexpr Duration quick_probe_timeout = std::chrono::milliseconds{20};
 
+/// No two keepers on a machine have the same addresses.
+std::uint64_t seed_of(const std::vector<os::VirtualAddress>& addresses) {
+  std::uint64_t seed = 0;
+  for (const os::VirtualAddress& it : addresses) {
+    for (const char digit : it.text) seed = seed * 131 + static_cast<unsigned char>(digit);
+  }
+  return seed;
+}
+
 }  // namespace
 
 VipHolder::VipHolder(const Host& host, const os::Workload& workload)
@@ -37,7 +36,9 @@ VipHolder::VipHolder(const Host& host, const os::Workload& workload)
       containment_{workload.containment},
       are_guarded_{os::has_guarded_vips(workload)},
       vip_release_{workload.addresses},
-      links_down_(workload.addresses.size()) {}
+      links_down_(workload.addresses.size()),
+      announcements_{addresses_.size(), seed_of(addresses_)},
+      probe_{addresses_} {}
 
 void VipHolder::remove_guards() const {
   if (may_have_addresses_ || is_releasing()) return;
@@ -66,17 +67,31 @@ void VipHolder::set_guards(Duration promise) {
   guards_promise_ = promise;
   guards_.clear();
   if (!are_guarded_) return;
-  for (const os::VirtualAddress& it : addresses_) {
-    static_cast<void>(guards_.emplace_back(it, address_open_time(promise)).install());
+  for (const os::VirtualAddress& it : addresses_)
+    guards_.emplace_back(it, address_open_time(promise));
+  renew_guards_at_ = {};  // new rules are closed
+  const os::AddressCache cache;
+  for (std::size_t i = 0; i < guards_.size(); ++i) {
+    if (!install_guard(i, cache)) return;  // renew() tries again
   }
+}
+
+std::expected<void, std::string> VipHolder::install_guard(std::size_t index,
+                                                          const os::AddressCache& cache) {
+  const auto installed = guards_[index].install(cache);
+  if (installed) return {};
+  refusal_ = {"cannot install the nftables rules for the virtual IP " + addresses_[index].text +
+              ", so this machine cannot use the address: " + installed.error() +
+              "; check `nft list ruleset`, then restart duckduckgoose"};
+  return std::unexpected(refusal_->message);
 }
 
 /// On a machine without guards, the kernel might keep an address longer than it should. We
 /// therefore probe the neighbours, and wait for as long as one of them still has the address.
 bool VipHolder::are_addresses_free(Instant now) {
   if (now >= request_->surely_free_at) return true;
-  if (!probes_.empty()) {
-    if (now < probe_deadline_) return false;
+  if (probe_deadline_) {
+    if (now < *probe_deadline_) return false;
     if (!read_probes() && now >= request_->free_at) return true;
   }
   if (now >= request_->free_at - quick_probe_timeout) send_probes(now, quick_probe_timeout);
@@ -100,31 +115,27 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     return std::unexpected(
         "cannot add the virtual IP: it must first be removed from the interface, and that failed");
   }
+  const os::AddressCache cache;
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     // Somebody might have removed the rules, or the interface along with its address.
-    const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i]);
+    const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i], cache);
     const bool needs_rules = is_lost || (is_due && !guards_[i].is_installed());
-    if (needs_rules && !guards_[i].install()) {
+    if (auto installed = needs_rules ? install_guard(i, cache) : std::expected<void, std::string>{};
+        !installed) {
       // The other machines rely on these rules, so they would not wait for the addresses to expire
       // if this machine crashed.
       static_cast<void>(release());
-      return std::unexpected("cannot install the nftables rules for the virtual IP " +
-                             addresses_[i].text +
-                             ", so this machine cannot use the address; check `nft list ruleset`, "
-                             "then restart duckduckgoose");
+      return installed;
     }
     guards_[i].open();
   }
   if (is_due) {
-    if (auto kept = renew_lifetime(left); !kept) return kept;
+    if (auto kept = renew_lifetime(left, cache); !kept) return kept;
     renew_at_ = now + address_renew_interval(are_guarded_);
     watch_links(now);
   }
   // Neighbours whose requests went unanswered would ask again only after a second.
-  if (!held_since_ || was_overdue) {
-    announcing_since_ = now;
-    announcement_count_ = 0;
-  }
+  if (!held_since_ || was_overdue) announcements_.restart(now);
   if (!held_since_) {
     held_since_ = now;
     probe_at_ = now + first_probe_delay;
@@ -135,11 +146,12 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   return {};
 }
 
-std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
+std::expected<void, std::string> VipHolder::renew_lifetime(Duration left,
+                                                           const os::AddressCache& cache) {
   may_have_addresses_ = true;
   const auto lifetime = address_lifetime(left, are_guarded_);
   for (const os::VirtualAddress& it : addresses_) {
-    if (auto kept = os::renew_address(it, lifetime); !kept) {
+    if (auto kept = os::renew_address(it, lifetime, cache); !kept) {
       static_cast<void>(release());
       return kept;
     }
@@ -151,10 +163,7 @@ std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
 void VipHolder::watch_links(Instant now) {
   for (std::size_t i = 0; i < addresses_.size(); ++i) {
     const bool is_down = os::is_link_down(addresses_[i]);
-    if (links_down_[i] && !is_down) {
-      announcing_since_ = now;
-      announcement_count_ = 0;
-    }
+    if (links_down_[i] && !is_down) announcements_.restart(now);
     links_down_[i] = is_down;
   }
 }
@@ -162,56 +171,48 @@ void VipHolder::watch_links(Instant now) {
 /// If this process was frozen past its lease, an announcement would draw the traffic away from the
 /// machine that has the addresses now.
 void VipHolder::announce(const Beat& beat, Instant now) {
-  if (const auto at = announce_at(); !at || now < *at) return;
-  ++announcement_count_;
-  announced_at_ = now;
-  if (!beat.lease_end || now >= *beat.lease_end || is_forbidden()) return;
-  for (const os::VirtualAddress& it : addresses_) os::announce_address(it);
-}
-
-std::optional<Instant> VipHolder::announce_at() const {
-  if (!held_since_) return std::nullopt;
-  if (announcement_count_ >= announce_after.size()) return announced_at_ + announce_interval;
-  return announcing_since_ + announce_after.at(announcement_count_);
+  if (!held_since_ || now < announcements_.next_at()) return;
+  const bool may_announce = beat.lease_end && now < *beat.lease_end && !is_forbidden();
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    if (announcements_.take_due(i, now) && may_announce) os::announce_address(addresses_[i]);
+  }
 }
 
 /// The kernel buffers the replies until read_probes() collects them all.
 void VipHolder::send_probes(Instant now, Duration time) {
   probe_deadline_ = now + time;
-  probes_.clear();
-  for (const os::VirtualAddress& it : addresses_) probes_.emplace_back(it).send_request();
+  probe_.listen();
+  probe_.send_requests();
 }
 
 std::optional<AddressConflict> VipHolder::read_probes() {
-  const std::vector<os::ArpNdpProbe> probes = std::exchange(probes_, {});
-  for (std::size_t i = 0; i < probes.size(); ++i) {
-    if (const auto mac = probes[i].next_announcer()) {
-      return AddressConflict{.index = i, .mac = *mac};
-    }
-  }
-  return std::nullopt;
+  probe_deadline_.reset();
+  const std::vector<os::ArpNdpProbe::Claim> claims = probe_.read_claims();
+  if (claims.empty()) return std::nullopt;
+  const auto first = std::ranges::min(claims, {}, &os::ArpNdpProbe::Claim::index);
+  return AddressConflict{.index = first.index, .mac = first.sender};
 }
 
 std::optional<AddressProbed> VipHolder::probe_result() {
-  if (!held_since_ || probes_.empty() || host_.now() < probe_deadline_) return std::nullopt;
+  if (!held_since_ || !probe_deadline_ || host_.now() < *probe_deadline_) return std::nullopt;
   return AddressProbed{read_probes()};
 }
 
 std::optional<Instant> VipHolder::wake_at() const {
   if (is_releasing()) return host_.now() + os::VipRelease::poll_interval;
   if (!request_) return std::nullopt;
-  const Instant probed_at = probes_.empty() ? probe_at_ : probe_deadline_;
+  const Instant probed_at = probe_deadline_.value_or(probe_at_);
   const Instant renewed_at = std::min(std::max(renew_at_, renew_guards_at_), last_renewal_at_);
-  if (held_since_) return std::min({probed_at, renewed_at, announce_at().value_or(probed_at)});
+  if (held_since_) return std::min({probed_at, renewed_at, announcements_.next_at()});
   if (host_.now() >= request_->surely_free_at) return std::nullopt;  // wait for the next beat
-  return probes_.empty() ? request_->free_at - quick_probe_timeout : probe_deadline_;
+  return probe_deadline_.value_or(request_->free_at - quick_probe_timeout);
 }
 
 bool VipHolder::release() {
   request_.reset();
   held_since_.reset();
   renew_at_ = {};
-  probes_.clear();
+  probe_deadline_.reset();
   const Instant now = host_.now();
   may_have_addresses_ = may_have_addresses_ && !vip_release_.begin(now);
   vip_release_.resume(now);

@@ -4,6 +4,7 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "os/vip/address_guard.hpp"
@@ -11,6 +12,7 @@
 #include "os/vip/vip_release.hpp"
 #include "os/workload.hpp"
 #include "supervise/keeper/host.hpp"
+#include "supervise/keeper_core/announcements.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "supervise/keeper_core/messages.hpp"
 
@@ -37,6 +39,9 @@ class VipHolder {
   /// checks every 10 s whether another machine also has one of them. None: there is no new result.
   [[nodiscard]] std::optional<AddressProbed> probe_result();
 
+  /// Returns each failure to install the nftables rules once. None: there is no new failure.
+  [[nodiscard]] std::optional<GuardRefused> take_refusal() { return std::exchange(refusal_, {}); }
+
   /// Blocks all traffic to the addresses and cancels acquire(). Returns false if an address might
   /// still be active here.
   [[nodiscard]] bool release();
@@ -56,11 +61,13 @@ class VipHolder {
   void set_guards(Duration promise);
   [[nodiscard]] bool are_addresses_free(Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
-  [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left);
+  [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left,
+                                                                const os::AddressCache& cache);
+  [[nodiscard]] std::expected<void, std::string> install_guard(std::size_t index,
+                                                               const os::AddressCache& cache);
   void watch_links(Instant now);
   void announce(const Beat& beat, Instant now);
   void send_probes(Instant now, Duration time);
-  [[nodiscard]] std::optional<Instant> announce_at() const;
   [[nodiscard]] std::optional<AddressConflict> read_probes();
 
   /// True if the node has stopped the work on this keeper's behalf, in which case the keeper must
@@ -93,13 +100,12 @@ class VipHolder {
   Instant last_renewal_at_ = Instant::max();
   /// For each address, whether its link was down at the last renewal.
   std::vector<bool> links_down_;
-  Instant announcing_since_;  ///< When the addresses last became reachable.
-  /// The number of ARP or NDP announcements of the addresses since `announcing_since_`.
-  std::size_t announcement_count_ = 0;
-  Instant announced_at_;                 ///< When the last announcement was sent or skipped.
-  Instant probe_at_;                     ///< When the next regular probe is sent.
-  Instant probe_deadline_;               ///< When to read the replies to the current probe.
-  std::vector<os::ArpNdpProbe> probes_;  ///< One per address, while replies are pending.
+  Announcements announcements_;
+  os::ArpNdpProbe probe_;
+  Instant probe_at_;  ///< When the next regular probe is sent.
+  /// When to read the replies to the current probe. None: no probe is in progress.
+  std::optional<Instant> probe_deadline_;
+  std::optional<GuardRefused> refusal_;  ///< The next result of take_refusal().
 };
 
 }  // namespace duckduckgoose::keeper

@@ -57,6 +57,10 @@ void append_value(std::string& to, const LeftoversEnded& ended) {
   append_value(to, std::string_view{ended.killed});
 }
 
+void append_value(std::string& to, const GuardRefused& refusal) {
+  append_value(to, std::string_view{refusal.message});
+}
+
 template <Plain T>
 bool get(std::string_view& from, T& value) {
   if (from.size() < sizeof value) return false;
@@ -107,6 +111,8 @@ bool get(std::string_view& from, StopWork& end) {
 bool get(std::string_view& from, StatusText& status) { return get(from, status.message); }
 
 bool get(std::string_view& from, LeftoversEnded& ended) { return get(from, ended.killed); }
+
+bool get(std::string_view& from, GuardRefused& refusal) { return get(from, refusal.message); }
 
 /// Encodes the index of the alternative, followed by its value.
 template <class Variant>

@@ -92,6 +92,10 @@ struct AddressProbed {
   /// Another machine that has one of the addresses. None: the probe found no conflict.
   std::optional<AddressConflict> conflict{};
 };
+/// The kernel has refused the nftables rules for an address.
+struct GuardRefused {
+  std::string message{};  ///< A sentence for the operator.
+};
 /// A program has exited, and all its descendants are dead. Only a foreground command's exit is
 /// reported earlier.
 struct ProgramExited {
@@ -119,7 +123,7 @@ struct LeftoversEnded {
 /// received WorkEnded.
 using FromKeeper =
     std::variant<StopRequested, AddressResult, AddressProbed, ProgramExited, WorkStopping,
-                 LastHookBegan, WorkUnkillable, WorkEnded, LeftoversEnded>;
+                 LastHookBegan, WorkUnkillable, WorkEnded, LeftoversEnded, GuardRefused>;
 
 /// The size limit of a message. The longest messages carry the environment of a command.
 inline constexpr std::size_t message_bytes_max = 128U * 1024U;

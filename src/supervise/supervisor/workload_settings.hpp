@@ -47,6 +47,8 @@ struct WorkloadSettings {
   /// The systemd unit that the command starts and monitors, such as "nginx.service". Empty: none.
   std::string unit{};
   bool uses_store = false;  ///< The lease is a record in an external store.
+  /// A clause on why no nftables rules guard the virtual IPs. Empty: they are guarded.
+  std::string why_unguarded{};
 
   [[nodiscard]] bool has_command() const { return !programs.command.empty(); }
   [[nodiscard]] bool has_last_hook() const { return !programs.on_duck.empty(); }

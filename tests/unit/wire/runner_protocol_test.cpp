@@ -37,7 +37,30 @@ TEST(Line, omits_report_notes_that_do_not_fit) {
   const std::string text = encode_line(names::Report{.trouble = "ill", .notes = {4, note}});
   const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
   ASSERT_TRUE(line) << line.error().reason;
-  EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = {2, note}}));
+  const std::vector<std::string> notes{note, note, "further warnings are only in the runner's log"};
+  EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = notes}));
+}
+
+TEST(Line, has_room_for_64_full_length_ipv6_addresses) {
+  const std::vector<std::string> vips(64, "2001:1db8:1111:2222:3333:4444:255.255.255.255");
+  const names::RunnerHello hello{.version = std::string(64, '1'),
+                                 .name = std::string(64, 'n'),
+                                 .hook = true,
+                                 .has_vip = true,
+                                 .delay = std::chrono::minutes{10},
+                                 .notices = true,
+                                 .vips = vips};
+  EXPECT_LE(encode_line(hello).size(), line_bytes_max);
+  names::Report report{.job = {64, "vip=2001:1db8:1111:2222:3333:4444:5555:6666"},
+                       .units = {"nginx.service"}};
+  for (int i = 0; i < 200; ++i) report.trouble += "a problem ";
+  const std::string text = encode_line(report);
+  const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
+  ASSERT_TRUE(line) << line.error().reason;
+  const auto& shortened = std::get<names::Report>(*line);
+  EXPECT_EQ(shortened.job, report.job);
+  EXPECT_EQ(shortened.units, report.units);
+  EXPECT_TRUE(shortened.trouble.starts_with("a problem a problem"));
 }
 
 // An older node ignores the `last_resort` key. The state `over` keeps such a node from giving the

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "fake/world.hpp"
@@ -93,11 +94,12 @@ TEST_F(AddressesOfKeeper, are_announced_again_when_their_interface_comes_back_up
     return announcements;
   };
   world.addresses.links_down = {0};
-  const int at_first = announcements_between(0s, 15s);
+  announcements_between(0s, 15s);
   world.addresses.links_down.clear();
-  EXPECT_EQ(announcements_between(15s, 30s), at_first);
-  EXPECT_EQ(announcements_between(30s, 44s), 7)
-      << "expected only the periodic announcements, one every 2 s";
+  EXPECT_GE(announcements_between(15s, 17500ms), 3);
+  announcements_between(17500ms, 30s);
+  EXPECT_LE(announcements_between(30s, 45s), 10)
+      << "expected only the periodic announcements, at least 1.5 s apart";
 }
 
 TEST_F(AddressesOfKeeper, are_blocked_after_half_a_promise_without_a_renewal) {
@@ -219,15 +221,59 @@ TEST_F(AddressesOfKeeper, are_announced_each_time_they_are_added) {
   }
 }
 
-TEST_F(AddressesOfKeeper, are_announced_4_times_within_3_s_and_then_every_2_s) {
+TEST_F(AddressesOfKeeper, are_announced_4_times_within_3_s_and_then_at_least_every_2_s) {
   std::vector<Duration> times;
   world.addresses.on_announcement = [&](std::size_t) { times.push_back(clock.time - began); };
   VipHolder addresses{clock, workload(true)};
   addresses.acquire({});
   for (Duration at{0}; at < 140s; at += 100ms) maintain(addresses, at);
-  std::vector<Duration> expected{0s, 100ms, 1100ms};
-  for (Duration at = 3s; at < 140s; at += 2s) expected.push_back(at);
-  EXPECT_EQ(times, expected);
+  ASSERT_GE(times.size(), 72U);
+  EXPECT_THAT(std::vector(times.begin(), times.begin() + 4), ElementsAre(0s, 100ms, 1100ms, 3s));
+  for (std::size_t i = 4; i < times.size(); ++i) {
+    EXPECT_GE(times[i] - times[i - 1], 1500ms);
+    EXPECT_LE(times[i] - times[i - 1], 2s);
+  }
+}
+
+// The switch drops any frame that follows within 100 ms of the last one that it forwarded.
+TEST(Announcements, of_every_address_get_through_a_switch_that_limits_arp) {
+  constexpr std::size_t count = 64;
+  Announcements announcements{count, 1};
+  announcements.restart(Instant{});
+  std::set<std::size_t> immediate;
+  std::set<std::size_t> forwarded;
+  Instant free_at{};
+  for (Instant now{}; now < Instant{60s}; now = announcements.next_at()) {
+    for (std::size_t i = 0; i < count; ++i) {
+      if (!announcements.take_due(i, now)) continue;
+      if (now == Instant{}) immediate.insert(i);
+      if (now < free_at) continue;
+      forwarded.insert(i);
+      free_at = now + 100ms;
+    }
+  }
+  EXPECT_EQ(immediate.size(), count);
+  EXPECT_EQ(forwarded.size(), count);
+}
+
+TEST(Announcements, spread_their_first_repeats_evenly) {
+  Announcements announcements{2, 1};
+  announcements.restart(Instant{});
+  std::vector<Duration> times;
+  for (Instant now{}; now <= Instant{3s}; now = announcements.next_at()) {
+    for (std::size_t i = 0; i < 2; ++i) {
+      if (announcements.take_due(i, now)) times.push_back(now.time_since_epoch());
+    }
+  }
+  EXPECT_THAT(times, ElementsAre(0s, 0s, 50ms, 100ms, 600ms, 1100ms, 2050ms, 3s));
+}
+
+TEST_F(AddressesOfKeeper, stay_open_when_their_rules_are_replaced_for_a_new_promise) {
+  VipHolder addresses{clock, workload(true)};
+  addresses.acquire({});
+  maintain(addresses, 0ms);
+  maintain(addresses, 10ms, 3900ms, 2s);
+  EXPECT_TRUE(had_it.back());
 }
 
 // Another machine might have taken over the addresses while this machine was frozen.
