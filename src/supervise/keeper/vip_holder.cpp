@@ -36,6 +36,7 @@ VipHolder::VipHolder(const Host& host, const os::Workload& workload)
       containment_{workload.containment},
       are_guarded_{os::has_guarded_vips(workload)},
       vip_release_{workload.addresses},
+      renew_at_(addresses_.size()),
       links_down_(workload.addresses.size()),
       announcements_{addresses_.size(), seed_of(addresses_)},
       probe_{addresses_} {}
@@ -108,7 +109,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   const bool was_overdue =
       std::exchange(is_overdue_, left < lease_needed_to_renew(beat.promise, are_guarded_));
   if (is_overdue_ || is_forbidden()) return {};
-  const bool is_due = now >= renew_at_ || is_last;
+  if (is_last) std::ranges::fill(renew_at_, now);
   // Adding an address that is still being released would renew its lifetime, but this machine would
   // not receive its traffic. It must be removed first.
   if (!held_since_ && !vip_release_.finish()) {
@@ -117,6 +118,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   }
   const os::AddressCache cache;
   for (std::size_t i = 0; i < guards_.size(); ++i) {
+    const bool is_due = now >= renew_at_[i];
     // Somebody might have removed the rules, or the interface along with its address.
     const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i], cache);
     const bool needs_rules = is_lost || (is_due && !guards_[i].is_installed());
@@ -129,11 +131,8 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     }
     guards_[i].open();
   }
-  if (is_due) {
-    if (auto kept = renew_lifetime(left, cache); !kept) return kept;
-    renew_at_ = now + address_renew_interval(are_guarded_);
-    watch_links(now);
-  }
+  if (now >= renew_at_.back()) watch_links(now);
+  if (auto kept = renew_lifetimes(now, left, cache); !kept) return kept;
   // Neighbours whose requests went unanswered would ask again only after a second.
   if (!held_since_ || was_overdue) announcements_.restart(now);
   if (!held_since_) {
@@ -146,15 +145,21 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   return {};
 }
 
-std::expected<void, std::string> VipHolder::renew_lifetime(Duration left,
-                                                           const os::AddressCache& cache) {
-  may_have_addresses_ = true;
-  const auto lifetime = address_lifetime(left, are_guarded_);
-  for (const os::VirtualAddress& it : addresses_) {
-    if (auto kept = os::renew_address(it, lifetime, cache); !kept) {
+/// Renewing 64 addresses takes 10 ms, so the next renewals are staggered if all were due at once.
+std::expected<void, std::string> VipHolder::renew_lifetimes(Instant now, Duration left,
+                                                            const os::AddressCache& cache) {
+  const Duration interval = address_renew_interval(are_guarded_);
+  const bool are_all_due = now >= std::ranges::max(renew_at_);
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    if (now < renew_at_[i]) continue;
+    may_have_addresses_ = true;
+    const auto lifetime = address_lifetime(left, are_guarded_);
+    if (auto kept = os::renew_address(addresses_[i], lifetime, cache); !kept) {
       static_cast<void>(release());
       return kept;
     }
+    const Duration share = interval * static_cast<int>(i + 1) / std::ssize(addresses_);
+    renew_at_[i] = now + (are_all_due ? share : interval);
   }
   return {};
 }
@@ -202,7 +207,8 @@ std::optional<Instant> VipHolder::wake_at() const {
   if (is_releasing()) return host_.now() + os::VipRelease::poll_interval;
   if (!request_) return std::nullopt;
   const Instant probed_at = probe_deadline_.value_or(probe_at_);
-  const Instant renewed_at = std::min(std::max(renew_at_, renew_guards_at_), last_renewal_at_);
+  const Instant renewed_at =
+      std::min(std::max(std::ranges::min(renew_at_), renew_guards_at_), last_renewal_at_);
   if (held_since_) return std::min({probed_at, renewed_at, announcements_.next_at()});
   if (host_.now() >= request_->surely_free_at) return std::nullopt;  // wait for the next beat
   return probe_deadline_.value_or(request_->free_at - quick_probe_timeout);
@@ -211,7 +217,7 @@ std::optional<Instant> VipHolder::wake_at() const {
 bool VipHolder::release() {
   request_.reset();
   held_since_.reset();
-  renew_at_ = {};
+  std::ranges::fill(renew_at_, Instant{});
   probe_deadline_.reset();
   const Instant now = host_.now();
   may_have_addresses_ = may_have_addresses_ && !vip_release_.begin(now);

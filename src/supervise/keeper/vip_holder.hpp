@@ -61,8 +61,8 @@ class VipHolder {
   void set_guards(Duration promise);
   [[nodiscard]] bool are_addresses_free(Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
-  [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left,
-                                                                const os::AddressCache& cache);
+  [[nodiscard]] std::expected<void, std::string> renew_lifetimes(Instant now, Duration left,
+                                                                 const os::AddressCache& cache);
   [[nodiscard]] std::expected<void, std::string> install_guard(std::size_t index,
                                                                const os::AddressCache& cache);
   void watch_links(Instant now);
@@ -94,7 +94,7 @@ class VipHolder {
   /// A renewal was skipped because too little of the lease was left, so the addresses might be
   /// closed.
   bool is_overdue_ = false;
-  Instant renew_at_;  ///< When to next renew the addresses' lifetime.
+  std::vector<Instant> renew_at_;  ///< When to next renew each address's lifetime.
   /// When to make the final renewal before the lease expires, unless the lease is extended.
   /// Instant::max(): none is scheduled.
   Instant last_renewal_at_ = Instant::max();

@@ -268,6 +268,28 @@ TEST(Announcements, spread_their_first_repeats_evenly) {
   EXPECT_THAT(times, ElementsAre(0s, 0s, 50ms, 100ms, 600ms, 1100ms, 2050ms, 3s));
 }
 
+// Each address is removed behind the keeper's back, so its return shows when it was renewed.
+TEST_F(AddressesOfKeeper, are_renewed_a_few_at_a_time_but_each_once_a_second) {
+  os::Workload many = workload(true);
+  for (int i = 101; i < 164; ++i)
+    many.addresses.push_back({.text = "10.0.0." + std::to_string(i), .is_guarded = true});
+  VipHolder addresses{clock, many};
+  addresses.acquire({});
+  maintain(addresses, 0ms);
+  EXPECT_EQ(had_it.size(), 64U);
+  for (const Duration second : {0s, 1s, 2s}) {
+    for (const os::VirtualAddress& it : many.addresses) world.addresses.remove(0, it.text);
+    std::ptrdiff_t renewed = 0;
+    for (Duration at = second + 100ms; at <= second + 1s; at += 100ms) {
+      had_it.clear();
+      maintain(addresses, at);
+      EXPECT_LE(std::ranges::count(had_it, true), 7);
+      renewed += std::ranges::count(had_it, true);
+    }
+    EXPECT_EQ(renewed, 64);
+  }
+}
+
 TEST_F(AddressesOfKeeper, stay_open_when_their_rules_are_replaced_for_a_new_promise) {
   VipHolder addresses{clock, workload(true)};
   addresses.acquire({});
