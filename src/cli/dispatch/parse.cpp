@@ -126,10 +126,17 @@ CommandError unknown_option(const Command& command, const std::string& word,
   // Another command's option is not a typo: `leave --name b` does not mean --node.
   const bool is_known = std::ranges::find(config::all_options(), flag, &OptionSpec::flag) !=
                         config::all_options().end();
-  const std::string_view meant = is_known ? "" : config::closest_match(flag, flags);
+  std::string_view meant = is_known ? "" : config::closest_match(flag, flags);
+  // The manual's terms for these two differ from the options' names.
+  if (flag == "--service" || flag == "--election-timeout") {
+    meant = spec_of(flag == "--service" ? Opt::name : Opt::promise).flag;
+    if (std::ranges::count(flags, meant) == 0) meant = "";
+  }
+  std::string advice = meant.empty() ? see_help(command) : fmt::format("; did you mean {}?", meant);
+  if (meant.empty() && flag == "--election-timeout")
+    advice = "; to change the election timeout, run `duckduckgoose set promise TIME`";
   return usage(
-      fmt::format("`{}` has no option {}{}", full_name(command), wire::quoted(flag),
-                  meant.empty() ? see_help(command) : fmt::format("; did you mean {}?", meant)));
+      fmt::format("`{}` has no option {}{}", full_name(command), wire::quoted(flag), advice));
 }
 
 /// Explains a word that CLI11 did not recognise: an unknown option or an extra argument.
