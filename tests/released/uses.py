@@ -56,6 +56,7 @@ USES = [
     (503, "GET lone/readyz"),
     (200, "GET n1/members"),
     (200, "GET n1/members?limit=3&after=0000000000000001"),
+    (200, "GET n1/peers/<n2.id>/reach/<n3.id>", "0.4.0"),
     # Errors.
     (404, "GET n1/nothing"),
     (400, "GET n1/members?limit=0"),
