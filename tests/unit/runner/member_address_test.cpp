@@ -1,6 +1,9 @@
 #include <gmock/gmock.h>
 
 #include "machine.hpp"
+#include "names/runner_lease.hpp"
+#include "net/local.hpp"
+#include "wire/runner_protocol.hpp"
 
 /// A virtual IP that is the address of another member, with complete nodes and runners.
 namespace duckduckgoose::runner::testing {
@@ -70,6 +73,36 @@ TEST_F(MemberAddress, is_not_taken_while_the_node_of_the_member_restarts) {
   cluster.start(1);
   cluster.run_for(20s);
   EXPECT_THAT(holders, ElementsAre(1));
+}
+
+// A runner takes a response without the refusal as permission to add the address.
+TEST_F(MemberAddress, is_refused_in_every_response_to_a_runner_that_holds_the_service) {
+  net::Loop loop;
+  names::RunnerLease lease;
+  std::unique_ptr<net::LocalConnection> node;
+  std::vector<std::string> refusals;
+  const auto read = [&](std::string_view line) {
+    const auto message = wire::decode_node_message(line).value();
+    if (const auto* const response = std::get_if<names::RunnerResponse>(&message)) {
+      refusals.push_back(response->vip_refused);
+      return lease.on_response(*response);
+    }
+    names::RunnerRequest request = lease.request(net::Loop::now());
+    request.repeat = true;
+    node->send(wire::encode_line(request));
+  };
+  cluster.freeze(1);
+  cluster.run_for(6s);
+  node = net::LocalConnection::connect(loop, net::runner_socket_paths(4001, {}).front(),
+                                       {.on_line = read, .on_end = [] {}});
+  node->send(wire::encode_line(names::RunnerHello{.name = "web", .vips = {"10.0.0.2"}}));
+  ASSERT_TRUE(cluster.run_until([&] { return lease.until().has_value(); }, 20s));
+  cluster.resume(1);
+  cluster.run_for(5s);
+  refusals.clear();
+  cluster.run_for(2s);
+  EXPECT_THAT(refusals, ::testing::Not(IsEmpty()));
+  EXPECT_THAT(refusals, ::testing::Each(HasSubstr(refusal)));
 }
 
 TEST_F(MemberAddress, is_reported_by_a_spare_as_soon_as_the_member_connects) {

@@ -60,6 +60,10 @@ class Scene final : public Host {
     last_word_ = encode(last_word);
     run_once();
   }
+  /// Makes the node wait for its disk for `time`.
+  void block_node_for(Duration time) {
+    world_.call(node_, [&] { world_.spend(time); });
+  }
   [[nodiscard]] bool has_ended() const { return keeper_->has_ended(); }
   void take_turn_at(Instant at) {
     world_.run_until(at);
@@ -302,6 +306,26 @@ TEST(Keeper, of_a_runner_sleeps_longer_unless_it_has_a_virtual_ip_to_renew) {
   };
   EXPECT_EQ(sleep_with({}), 250ms);
   EXPECT_EQ(sleep_with({{.text = "10.0.0.5", .interface = "eth0", .is_guarded = true}}), 100ms);
+}
+
+TEST(Keeper, of_a_runner_still_sleeps_longer_after_a_renewal_through_shared_memory) {
+  Scene scene{{"command"}};
+  scene.hear({Beat{.lease_end = scene.now() + 2s, .is_runner = true}, BeginWork{}});
+  const Instant renewed_at = scene.now() + 200ms;
+  os::Liveness::set(scene.shared.lease_end, renewed_at + 2s);
+  os::Liveness::set(scene.shared.goose_alive_at, renewed_at);
+  scene.take_turn_at(renewed_at);
+  EXPECT_EQ(scene.next_wakeup, renewed_at + 250ms);
+}
+
+TEST(Keeper, does_not_kill_a_runner_that_is_late_because_it_is_waiting_for_its_disk) {
+  Scene scene{{"command"}};
+  scene.hear({Beat{.lease_end = scene.now() + 2s, .is_runner = true}, Proof{"", "", {{}, {}}}});
+  scene.block_node_for(1s);
+  scene.go_on_for(900ms);
+  EXPECT_THAT(scene.errors, IsEmpty());
+  scene.go_on_for(700ms);
+  EXPECT_THAT(scene.errors, ElementsAre(testing::HasSubstr("is not responding")));
 }
 
 }  // namespace
