@@ -2,8 +2,11 @@
 workload anyway.
 """
 
+import pathlib
+import shutil
+
 from tests.support import harness
-from tests.support.runner_fixture import RunnersTest
+from tests.support.runner_fixture import Runner, RunnersTest
 
 
 class FailedHook(RunnersTest):
@@ -44,6 +47,19 @@ class FailedHook(RunnersTest):
 
     def test_makes_a_cordon_that_moves_a_service_report_failure(self):
         first, second = self.service_on_first()
+        self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
+
+    def test_makes_a_cordon_report_failure_even_if_another_service_stops_cleanly(self):
+        first, second = self.service_on_first()
+        other = f"a-{self.name}"
+        self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{other}", ignore_errors=True)
+        for node, role in (first, "is on"), (second, "spare:"):
+            runner = self.node(Runner, node.port)
+            runner.log = pathlib.Path(self.folder, f"other-{node.port}.log")
+            runner.start_for(other, "--", "sleep", "1000")
+            text = f"{role} {node.address}"
+            harness.until(f"the status of the other service says `{text}`",
+                          lambda it=text: it in second.command("status", "--name", other)[1])
         self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
     def test_makes_the_handover_of_the_goose_report_failure(self):
