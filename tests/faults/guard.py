@@ -104,6 +104,11 @@ class Guard(AddressTest):
         self.assertFalse(host.status()["frees_vip"])
         self.assert_says(host, "nftables is unavailable")
 
+    def test_is_reported_as_unavailable_if_only_the_second_vip_is_on_the_loopback_interface(self):
+        host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0,10.9.9.9/32@lo")
+        self.assertFalse(host.status()["frees_vip"])
+        self.assert_says(host, "the address is on the loopback interface")
+
     def test_vip_is_not_added_if_the_kernel_rejects_its_rules(self):
         self.own_table(SHARED[0])
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")

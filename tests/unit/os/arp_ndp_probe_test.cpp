@@ -1,5 +1,6 @@
 #include "os/vip/arp_ndp_probe.hpp"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -13,6 +14,8 @@
 #include <vector>
 
 #include "os/clock.hpp"
+#include "os/descriptor.hpp"
+#include "os/vip/vip_release.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -85,13 +88,54 @@ void probe_through_link_changes() {
   EXPECT_TRUE(link.probe().read_claims().empty()) << "expected earlier replies to be discarded";
 }
 
-TEST(ArpNdpProbe, survives_the_replacement_of_its_interface_and_discards_stale_replies) {
+/// All tests share one namespace, because send_frame() keeps the first socket that it opens.
+void in_network_namespace(void (*test)()) {
+  static Descriptor shared;
   bool is_possible = false;
-  std::thread{[&is_possible] {
-    is_possible = unshare(CLONE_NEWNET) == 0;  // only for this thread
-    if (is_possible) probe_through_link_changes();
+  std::thread{[&is_possible, test] {
+    if (!shared.is_open() && unshare(CLONE_NEWNET) == 0)  // only for this thread
+      shared = Descriptor{open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)};
+    is_possible = shared.is_open() && setns(shared.get(), CLONE_NEWNET) == 0;
+    if (is_possible) test();
   }}.join();
   if (!is_possible) GTEST_SKIP() << "only root can create a network namespace";
+}
+
+TEST(ArpNdpProbe, survives_the_replacement_of_its_interface_and_discards_stale_replies) {
+  in_network_namespace(probe_through_link_changes);
+}
+
+// Two interfaces on the same network reply for each other's addresses.
+TEST(ArpNdpProbe, ignores_replies_from_another_interface_of_this_machine) {
+  in_network_namespace([] {
+    Link link;
+    shell(R"(set -e; ip link add own0 type veth peer name own1
+        ip address add 10.0.1.1/32 dev own0; ip link set own0 up; ip link set own1 up)");
+    ArpNdpProbe probe{{*parse_virtual_address("10.0.1.1@own0")}};
+    probe.listen();
+    probe.send_requests();
+    EXPECT_THAT(link.find_claims(), ElementsAre(63, 65));  // gives the reply time to arrive
+    EXPECT_TRUE(probe.read_claims().empty());
+    shell("ip link del own0");
+  });
+}
+
+// The release is always given the same time, so its timeout cannot end it.
+TEST(VipRelease, finishes_as_soon_as_another_machine_announces_the_address) {
+  in_network_namespace([] {
+    Link link;
+    const VirtualAddress address = *parse_virtual_address("10.0.0.2@eth0");
+    ASSERT_TRUE(renew_address(address, std::chrono::seconds{60}));
+    VipRelease release{{address}};
+    const Instant began = now();
+    ASSERT_TRUE(release.begin(began));
+    ASSERT_TRUE(release.is_in_progress());
+    while (release.is_in_progress() && now() < began + std::chrono::seconds{20}) {
+      link.find_claims();
+      release.resume(began);
+    }
+    EXPECT_FALSE(has_address(address));
+  });
 }
 
 }  // namespace

@@ -57,6 +57,12 @@ struct AddressesOfKeeper : ::testing::Test {
             .addresses = {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = is_guarded}},
             .containment = *os::Containment::choose({}, "a run")};
   }
+  /// Like workload(), but with 10.0.0.6 as a second address.
+  [[nodiscard]] static os::Workload two_addresses() {
+    os::Workload two = workload(true);
+    two.addresses.push_back({.text = "10.0.0.6", .interface = "eth0", .is_guarded = true});
+    return two;
+  }
   /// Runs one iteration of the keeper's loop at time `at`, with a lease that expires `left` later.
   void maintain(VipHolder& addresses, Duration at, Duration left = 900ms, Duration promise = 1s) {
     world.run_until(began + at);
@@ -288,6 +294,49 @@ TEST_F(AddressesOfKeeper, are_renewed_a_few_at_a_time_but_each_once_a_second) {
     }
     EXPECT_EQ(renewed, 64);
   }
+}
+
+TEST_F(AddressesOfKeeper, wake_the_keeper_as_soon_as_the_first_of_them_needs_a_renewal) {
+  VipHolder addresses{clock, two_addresses()};
+  addresses.acquire({});
+  maintain(addresses, 0ms, 1900ms);
+  maintain(addresses, 100ms, 1900ms);
+  EXPECT_EQ(addresses.wake_at(), began + 500ms);
+}
+
+// The second address is removed behind the keeper's back, so its return shows that it was renewed.
+TEST_F(AddressesOfKeeper, are_all_included_in_the_last_renewal_of_a_lease) {
+  VipHolder addresses{clock, two_addresses()};
+  addresses.acquire({});
+  const Duration left = lease_at_last_renewal(1s, true);
+  maintain(addresses, 0ms, left + 200ms);
+  world.addresses.remove(0, "10.0.0.6");
+  maintain(addresses, 200ms, left);
+  EXPECT_TRUE(world.addresses.is_set(0, "10.0.0.6"));
+}
+
+// The kernel can reset the connections to an IPv4 address only while the address is assigned.
+TEST_F(AddressesOfKeeper, stay_assigned_until_the_connections_to_all_of_them_are_reset) {
+  VipHolder addresses{clock, two_addresses()};
+  addresses.acquire({});
+  maintain(addresses, 0ms);
+  world.call(keeper, [&] { EXPECT_TRUE(addresses.release()); });
+  world.addresses.keep(1, "10.0.0.5", 1min);
+  Duration at = 1ms;
+  for (; at < os::VipRelease::timeout; at += 1ms) maintain(addresses, at);
+  EXPECT_TRUE(world.addresses.is_set(0, "10.0.0.6"));
+  for (; at < 2 * os::VipRelease::timeout; at += 1ms) maintain(addresses, at);
+  EXPECT_FALSE(world.addresses.is_set(0, "10.0.0.5") || world.addresses.is_set(0, "10.0.0.6"));
+}
+
+TEST_F(AddressesOfKeeper, are_probed_and_the_one_that_another_machine_has_is_reported) {
+  world.addresses.keep(1, "10.0.0.6", 1min);
+  VipHolder addresses{clock, two_addresses()};
+  addresses.acquire({});
+  for (Duration at{0}; at <= 1500ms; at += 100ms) maintain(addresses, at);
+  std::optional<AddressProbed> result;
+  world.call(keeper, [&] { result = addresses.probe_result(); });
+  EXPECT_EQ(result.value().conflict.value().index, 1U);
 }
 
 TEST_F(AddressesOfKeeper, stay_open_when_their_rules_are_replaced_for_a_new_promise) {
