@@ -8,6 +8,8 @@ namespace {
 /// The time budget per call for resetting connections. The process can do nothing else during
 /// that time.
 constexpr Duration reset_time_per_call = std::chrono::milliseconds{2};
+/// How many addresses one call closes again. Each takes about 20 µs.
+constexpr std::size_t closes_per_call = 16;
 
 }  // namespace
 
@@ -36,17 +38,22 @@ bool VipRelease::begin(Instant now) {
 void VipRelease::resume(Instant now) {
   if (pending_.empty()) return;
   const std::vector<ArpNdpProbe::Claim> claims = probe_.read_claims();
+  const std::size_t stride = (addresses_.size() + closes_per_call - 1) / closes_per_call;
+  ++call_count_;
   for (PendingRelease& it : pending_) {
     // If the interface went down and came back up, the kernel has resumed receiving for the
     // address.
-    static_cast<void>(close_address(addresses_[it.index]));
+    if ((it.index + call_count_) % stride == 0)
+      static_cast<void>(close_address(addresses_[it.index]));
     if (std::ranges::count(claims, it.index, &ArpNdpProbe::Claim::index) > 0) it.is_claimed = true;
   }
   const auto due = std::ranges::find_if(pending_, [now](const PendingRelease& it) {
     return !it.is_reset && (it.is_claimed || now >= it.since + timeout);
   });
-  if (due != pending_.end())
+  if (due != pending_.end()) {
     due->is_reset = due->reset.resume(reset_time_per_call) || now >= due->since + reset_timeout;
+    std::rotate(due, due + 1, pending_.end());  // so that a busy address cannot starve the others
+  }
   if (!std::ranges::all_of(pending_, &PendingRelease::is_reset)) return;
   static_cast<void>(remove_address(addresses_[pending_.back().index]));
   pending_.pop_back();

@@ -59,6 +59,7 @@ class VipRelease {
   std::vector<VirtualAddress> addresses_;
   ArpNdpProbe probe_;
   std::vector<PendingRelease> pending_;
+  std::size_t call_count_ = 0;  ///< How often resume() has had something to do.
 };
 
 }  // namespace duckduckgoose::os

@@ -189,8 +189,8 @@ void VipMonitor::on_guard_refused(const keeper::GuardRefused& refusal) {
 
 const std::string& VipMonitor::trouble() const {
   if (!link_down_warning_.empty()) return link_down_warning_;
-  if (!guard_warning_.empty() && !listener_.has_addresses()) return guard_warning_;
-  if (!conflict_warning_.empty() || !listener_.has_addresses()) return conflict_warning_;
+  if (!conflict_warning_.empty()) return conflict_warning_;
+  if (!listener_.has_addresses()) return guard_warning_;
   return duplicate_warning_.empty() ? no_route_warning_ : duplicate_warning_;
 }
 

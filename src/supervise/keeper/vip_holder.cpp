@@ -18,6 +18,8 @@ constexpr Duration probe_interval = std::chrono::seconds{10};
 /// covers the usual case.
 constexpr Duration probe_timeout = std::chrono::milliseconds{500};
 constexpr Duration quick_probe_timeout = std::chrono::milliseconds{20};
+/// Keeps repeated quick probes for many addresses from flooding the network.
+constexpr Duration probe_pause_per_address = std::chrono::milliseconds{10};
 
 /// No two keepers on a machine have the same addresses.
 std::uint64_t seed_of(const std::vector<os::VirtualAddress>& addresses) {
@@ -93,7 +95,13 @@ bool VipHolder::are_addresses_free(Instant now) {
   if (now >= request_->surely_free_at) return true;
   if (probe_deadline_) {
     if (now < *probe_deadline_) return false;
-    if (!read_probes() && now >= request_->free_at) return true;
+    const bool is_claimed = read_probes().has_value();
+    if (!is_claimed && now >= request_->free_at) return true;
+    if (is_claimed) {
+      const Duration pause = probe_pause_per_address * (std::ssize(addresses_) - 1);
+      request_->free_at = std::clamp(now + quick_probe_timeout + pause, request_->free_at,
+                                     std::max(request_->free_at, request_->surely_free_at));
+    }
   }
   if (now >= request_->free_at - quick_probe_timeout) send_probes(now, quick_probe_timeout);
   return false;

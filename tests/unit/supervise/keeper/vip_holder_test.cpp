@@ -370,6 +370,20 @@ TEST_F(AddressesOfKeeper, are_not_added_while_another_machine_responds_to_probes
   EXPECT_TRUE(addresses.has_addresses());
 }
 
+TEST_F(AddressesOfKeeper, are_probed_less_often_the_more_there_are) {
+  world.addresses.keep(1, "10.0.0.5", 1min);
+  os::Workload many = workload(false);
+  many.addresses.resize(64, {.text = "10.0.0.6"});
+  VipHolder addresses{clock, many};
+  addresses.acquire({.free_at = began, .surely_free_at = began + 1s});
+  std::vector<Duration> times;
+  for (Duration at{0}; !addresses.has_addresses(); at = *addresses.wake_at() - began) {
+    maintain(addresses, at);
+    times.push_back(at);
+  }
+  EXPECT_THAT(times, ElementsAre(0s, 20ms, 650ms, 670ms, 980ms, 1s));
+}
+
 TEST_F(AddressesOfKeeper, are_added_after_the_linger_time_if_no_probe_is_answered) {
   VipHolder addresses{clock, workload(false)};
   addresses.acquire({.free_at = began + 1450ms, .surely_free_at = began + 6s});
