@@ -132,7 +132,7 @@ Expected<void> check_warm(const ParsedWorkload& settings, const Values& values) 
 /// wait for that while it has a command to kill, so this resets an address that no connection has.
 void load_reset_modules(os::VirtualAddress address) {
   address.bytes.assign(address.bytes.size(), '\xff');
-  static_cast<void>(os::ConnectionReset{address}.resume(Duration{0}));
+  static_cast<void>(os::ConnectionReset{{address}}.resume(Duration{0}));
 }
 
 }  // namespace

@@ -276,7 +276,7 @@ std::string encode_line(names::Report it) {
   const auto is_too_long = [&it] { return runner_line(it).size() > line_bytes_max; };
   for (std::size_t count = it.notes.size(); count > 0 && is_too_long(); --count) {
     it.notes.resize(count);
-    it.notes.back() = "further warnings are only in the runner's log";
+    it.notes.back() = "some warnings are only in the runner's log";
   }
   if (is_too_long()) it.why.clear();  // It can duplicate `trouble`.
   while (it.trouble.size() > trouble_bytes_kept && it.trouble.contains(' ') && is_too_long())

@@ -1,6 +1,7 @@
 #include "os/vip/vip_release.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace duckduckgoose::os {
 namespace {
@@ -24,7 +25,10 @@ bool VipRelease::begin(Instant now) {
     if (is_leaving || !has_address(address, cache)) continue;
     if (pending_.empty()) probe_.listen();
     if (close_address(address)) {
-      pending_.push_back({.index = i, .since = now, .reset = ConnectionReset{address}});
+      pending_.push_back({.index = i});
+      since_ = now;
+      reset_.reset();
+      is_reset_ = false;
     } else if (!remove_address(address)) {
       are_closed = false;
     }
@@ -32,9 +36,8 @@ bool VipRelease::begin(Instant now) {
   return are_closed;
 }
 
-/// Resets or removes only one address per call, so that many of them do not block the process.
-/// Removal comes last, because the resets might need a route that is removed with another address.
-/// If an address cannot be removed, it expires anyway.
+/// Removes only one address per call, so that many of them do not block the process. If an address
+/// cannot be removed, it expires anyway.
 void VipRelease::resume(Instant now) {
   if (pending_.empty()) return;
   const std::vector<ArpNdpProbe::Claim> claims = probe_.read_claims();
@@ -47,19 +50,28 @@ void VipRelease::resume(Instant now) {
       static_cast<void>(close_address(addresses_[it.index]));
     if (std::ranges::count(claims, it.index, &ArpNdpProbe::Claim::index) > 0) it.is_claimed = true;
   }
-  const auto due = std::ranges::find_if(pending_, [now](const PendingRelease& it) {
-    return !it.is_reset && (it.is_claimed || now >= it.since + timeout);
-  });
-  if (due != pending_.end()) {
-    due->is_reset = due->reset.resume(reset_time_per_call) || now >= due->since + reset_timeout;
-    std::rotate(due, due + 1, pending_.end());  // so that a busy address cannot starve the others
-  }
-  if (!std::ranges::all_of(pending_, &PendingRelease::is_reset)) return;
+  is_reset_ = is_reset_ || reset_connections(now);
+  if (!is_reset_) return;
+  reset_.reset();
   static_cast<void>(remove_address(addresses_[pending_.back().index]));
   pending_.pop_back();
 }
 
+/// Returns true once step 2 has finished.
+bool VipRelease::reset_connections(Instant now) {
+  if (!reset_) {
+    if (now < since_ + timeout && !std::ranges::all_of(pending_, &PendingRelease::is_claimed))
+      return false;
+    std::vector<VirtualAddress> released;
+    released.reserve(pending_.size());
+    for (const PendingRelease& it : pending_) released.push_back(addresses_[it.index]);
+    reset_.emplace(std::move(released));
+  }
+  return reset_->resume(reset_time_per_call) || now >= since_ + reset_timeout;
+}
+
 bool VipRelease::finish() {
+  reset_.reset();
   pending_.clear();
   const AddressCache cache;
   return std::ranges::all_of(addresses_, [&](const auto& it) { return remove_address(it, cache); });

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "base/types.hpp"
@@ -49,17 +50,18 @@ class VipRelease {
 
  private:
   struct PendingRelease {
-    std::size_t index = 0;  ///< The position of the address in `addresses_`.
-    Instant since;
-    ConnectionReset reset;
+    std::size_t index = 0;    ///< The position of the address in `addresses_`.
     bool is_claimed = false;  ///< Another machine has announced the address.
-    bool is_reset = false;
   };
+  [[nodiscard]] bool reset_connections(Instant now);
 
   std::vector<VirtualAddress> addresses_;
   ArpNdpProbe probe_;
   std::vector<PendingRelease> pending_;
-  std::size_t call_count_ = 0;  ///< How often resume() has had something to do.
+  Instant since_;                         ///< When the last of `pending_` was closed.
+  std::optional<ConnectionReset> reset_;  ///< None: step 2 is not in progress.
+  bool is_reset_ = false;                 ///< Step 2 has finished.
+  std::size_t call_count_ = 0;            ///< How often resume() has had something to do.
 };
 
 }  // namespace duckduckgoose::os

@@ -8,9 +8,12 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
+#include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
@@ -56,13 +59,50 @@ void leave_while_the_interface_is_down_for_a_moment() {
       << "expected the restored route to be removed, because another machine might have the VIP";
 }
 
-TEST(VipRelease, removes_the_address_again_if_the_interface_comes_back_up) {
+void in_new_namespace(void (*test)()) {
   bool is_possible = false;
-  std::thread{[&is_possible] {
+  std::thread{[&is_possible, test] {
     is_possible = unshare(CLONE_NEWNET) == 0;  // only for this thread
-    if (is_possible) leave_while_the_interface_is_down_for_a_moment();
+    if (is_possible) test();
   }}.join();
   if (!is_possible) GTEST_SKIP() << "only root can create a network namespace";
+}
+
+TEST(VipRelease, removes_the_address_again_if_the_interface_comes_back_up) {
+  in_new_namespace(leave_while_the_interface_is_down_for_a_moment);
+}
+
+/// A connection from `address` to itself, which TCP allows.
+Descriptor connect_to_itself(const VirtualAddress& address) {
+  Descriptor end{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  sockaddr_in place{.sin_family = AF_INET, .sin_port = htons(7000), .sin_addr = {}, .sin_zero = {}};
+  std::ranges::copy(address.bytes, reinterpret_cast<char*>(&place.sin_addr));
+  EXPECT_EQ(bind(end.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place), 0);
+  EXPECT_EQ(connect(end.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place), 0);
+  return end;
+}
+
+bool is_connected(const Descriptor& end) {
+  return recv(end.get(), nullptr, 0, MSG_DONTWAIT) < 0 && errno == EAGAIN;
+}
+
+void reset_all_but_one_address() {
+  set_interface_up(true);
+  std::vector<VirtualAddress> addresses{*parse_virtual_address("fd00::1@lo")};
+  std::vector<Descriptor> ends;
+  for (int i = 1; i < 64; ++i) {
+    addresses.push_back(*parse_virtual_address("127.0.1." + std::to_string(i) + "@lo"));
+    ends.push_back(connect_to_itself(addresses.back()));
+  }
+  const Descriptor bystander = connect_to_itself(*parse_virtual_address("127.0.1.64@lo"));
+  ASSERT_TRUE(std::ranges::all_of(ends, is_connected));
+  ASSERT_TRUE(ConnectionReset{addresses}.resume(std::chrono::minutes{1}));
+  EXPECT_EQ(std::ranges::count_if(ends, is_connected), 0);
+  EXPECT_TRUE(is_connected(bystander));
+}
+
+TEST(ConnectionReset, resets_the_connections_of_all_its_addresses_and_no_others) {
+  in_new_namespace(reset_all_but_one_address);
 }
 
 }  // namespace

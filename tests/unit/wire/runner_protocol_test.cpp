@@ -37,7 +37,7 @@ TEST(Line, omits_report_notes_that_do_not_fit) {
   const std::string text = encode_line(names::Report{.trouble = "ill", .notes = {4, note}});
   const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
   ASSERT_TRUE(line) << line.error().reason;
-  const std::vector<std::string> notes{note, note, "further warnings are only in the runner's log"};
+  const std::vector<std::string> notes{note, note, "some warnings are only in the runner's log"};
   EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = notes}));
 }
 
