@@ -146,11 +146,11 @@ class NameAgent {
     /// Another machine has begun a turn with a higher token than `token` (docs/protocol.md, rule
     /// N16).
     bool is_superseded = false;
-    std::optional<Token> lapsed{};  ///< Claim::lapsed, from the runner's last request.
-    bool flaky = false;             ///< Claim::flaky, from the runner's last request.
-    bool unchecked = false;         ///< Claim::unchecked, from the runner's last request.
-    bool after_lapse = false;       ///< See Grant::after_lapse.
-    bool has_new_renewal = false;   ///< `until` has been extended since the runner's last response.
+    std::optional<Token> lapsed{};     ///< Claim::lapsed, from the runner's last request.
+    bool flaky = false;                ///< Claim::flaky, from the runner's last request.
+    bool unchecked = false;            ///< Claim::unchecked, from the runner's last request.
+    bool after_lapse = false;          ///< See Grant::after_lapse.
+    bool has_new_renewal = false;      ///< A renewal has woken the runner, which has yet to ask.
     std::uint64_t request_number = 0;  ///< The number of the runner's last request.
     int repeats_left = 0;              ///< How many more times that request can be answered.
     bool operator==(const Entry&) const = default;
