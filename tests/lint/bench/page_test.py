@@ -8,7 +8,6 @@ import importlib.machinery
 import importlib.util
 import io
 import pathlib
-import shlex
 import tempfile
 import unittest
 import xml.etree.ElementTree
@@ -57,7 +56,7 @@ class Page(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             page = pathlib.Path(folder, "page.md")
             page.write_text(PAGE)
-            with mock.patch.object(ALL, "PAGES", [page]), mock.patch("sys.argv", ["all", *words]), \
+            with mock.patch.object(ALL, "PAGE", page), mock.patch("sys.argv", ["all", *words]), \
                     mock.patch.object(ALL, "draw"), \
                     contextlib.redirect_stdout(io.StringIO()), \
                     contextlib.redirect_stderr(io.StringIO()):
@@ -77,22 +76,15 @@ class Page(unittest.TestCase):
     def test_only_option_leaves_other_blocks_unchanged(self):
         self.assertEqual(self.write("--only", "four"), PAGE)
 
-    def test_rounds_option_applies_only_to_programs_in_bench(self):
+    def test_rounds_option_overrides_the_documented_rounds(self):
         self.assertEqual(ALL.with_rounds("bench/run --rounds 20", 2), "bench/run --rounds 2")
         self.assertEqual(ALL.with_rounds("bench/run --rounds 20", None), "bench/run --rounds 20")
-        self.assertEqual(ALL.with_rounds("tests/a.py --rounds 99", 2), "tests/a.py --rounds 99")
 
     def test_every_documented_benchmark_command_exists(self):
-        blocks = [it for page in ALL.PAGES
-                  for it in ALL.BLOCK.findall(page.read_text(encoding="utf-8"))]
+        blocks = ALL.BLOCK.findall(ALL.PAGE.read_text(encoding="utf-8"))
         self.assertGreater(len(blocks), 5)
         for _, command, _, _ in blocks:
-            words = shlex.split(command)
-            if "-m" in words:
-                path = words[words.index("-m") + 1].replace(".", "/") + ".py"
-            else:
-                path = next(it for it in words if "/" in it and not it.startswith("build"))
-            self.assertTrue((ROOT / path).exists(), command)
+            self.assertTrue((ROOT / command.split()[0]).exists(), command)
 
 
 class Picture(unittest.TestCase):
