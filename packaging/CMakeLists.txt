@@ -13,7 +13,7 @@ install(PROGRAMS ${PROJECT_SOURCE_DIR}/examples/floating-ip.sh DESTINATION share
 # The role's modules start with #!, so package linters expect them to be executable.
 install(DIRECTORY ansible DESTINATION share/duckduckgoose
   PATTERN __pycache__ EXCLUDE
-  PATTERN duckduckgoose_*.py PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE
+  REGEX "/library/[^/]*[.]py$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE
     GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(program ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:duckduckgoose>)
 install(CODE "set(program \"${program}\")")
