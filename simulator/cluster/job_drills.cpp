@@ -190,7 +190,10 @@ void JobChecker::drill_leftovers(std::size_t a, std::size_t b) {
 void JobChecker::take_service_away(std::size_t place, SimCluster::Runner& service) {
   const std::size_t fault = prng_.below(5);
   cluster_.tell("fault of the service: " + std::to_string(fault));
-  if (fault == 0) return service.kill();
+  // Without the machine of its only voter, a cluster cannot move the service.
+  const wire::Status status = cluster_.status(place);
+  const bool is_only_voter = status.voters == 1U && status.role != wire::NodeRole::observer;
+  if (fault == 0 || (fault <= 2 && is_only_voter)) return service.kill();
   if (fault == 1) return cluster_.cut_power(place);
   if (fault == 2) return cluster_.freeze(place);
   service.keeper->take_signal(SIGTERM);
