@@ -154,8 +154,11 @@ bool AddressGuard::is_installed() const {
 void AddressGuard::remove() const {
   World::the().addresses.remove_guard(this_machine(), address_.text);
 }
-void AddressGuard::open() const {
+std::expected<void, std::string> AddressGuard::open() const {
+  if (World::the().addresses.cannot_open.contains(this_machine()))
+    return std::unexpected("the frame was not sent");
   World::the().addresses.open(this_machine(), address_.text, open_time_);
+  return {};
 }
 
 void announce_address(const VirtualAddress& /*address*/) {

@@ -47,6 +47,8 @@ class Addresses {
   std::function<void(std::size_t machine)> on_announcement;
   /// The machines whose link for the virtual IPs is down. Their other traffic is unaffected.
   std::set<std::size_t> links_down;
+  /// The machines on which os::AddressGuard::open() fails.
+  std::set<std::size_t> cannot_open;
 
  private:
   using Place = std::pair<std::size_t, std::string>;  ///< Machine and address.

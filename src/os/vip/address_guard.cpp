@@ -214,6 +214,7 @@ AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
 
 std::expected<void, std::string> AddressGuard::check_support(const VirtualAddress& address) {
   if (address.interface == "lo") return std::unexpected("the address is on the loopback interface");
+  if (is_link_down({.interface = "lo"})) return std::unexpected("the loopback interface is down");
   // If IPv6 is disabled on lo, the kernel accepts the rules but then drops every frame that opens
   // the address.
   const bool has_lo_without_six =
@@ -245,11 +246,15 @@ bool AddressGuard::is_installed() const {
 
 void AddressGuard::remove() const { remove_rules(keeper_socket(), address_, name_of(address_)); }
 
-void AddressGuard::open() const {
+/// The guards have their own socket, because frames for a stalled interface can fill another one.
+std::expected<void, std::string> AddressGuard::open() const {
+  static Descriptor out;
   for (const Layout& its : layouts_of(address_)) {
     const std::string frame = frame_that_opens(address_, its, open_time_);
-    send_frame(nft::loopback_index, its.type, {}, frame);
+    if (const auto error = send_frame(out, nft::loopback_index, its.type, {}, frame))
+      return std::unexpected("sending a frame on lo failed (" + error.message() + ")");
   }
+  return {};
 }
 
 }  // namespace duckduckgoose::os

@@ -33,7 +33,8 @@ class AddressGuard {
   [[nodiscard]] bool is_installed() const;
   void remove() const;
 
-  void open() const;
+  /// Lets packets through for `open_time` from now. The error is a clause that gives the cause.
+  [[nodiscard]] std::expected<void, std::string> open() const;
 
  private:
   VirtualAddress address_;

@@ -82,8 +82,16 @@ void send_arp(const VirtualAddress& address, const HardwareAddress& here, const 
   std::ranges::copy(from, arp.arp_spa);
   std::ranges::copy(address.bytes, arp.arp_tpa);
   constexpr HardwareAddress broadcast{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-  send_frame(index_of(address.interface), ETH_P_ARP, broadcast,
-             {reinterpret_cast<const char*>(&arp), sizeof arp});
+  static Descriptor out;
+  const auto send = [&] {
+    return send_frame(out, index_of(address.interface), ETH_P_ARP, broadcast,
+                      {reinterpret_cast<const char*>(&arp), sizeof arp});
+  };
+  if (send() != std::errc::resource_unavailable_try_again) return;
+  // The frames that are queued at a stalled interface have filled the socket's buffer, which would
+  // silence the other interfaces too.
+  out.close();
+  static_cast<void>(send());
 }
 
 /// A neighbour advertisement or solicitation. Both have the same layout.
@@ -180,9 +188,14 @@ struct Announcement {
   HardwareAddress sender{};
 };
 
-/// Empties the socket's buffer, unless a flood refills it as fast.
+/// The size of a receiver's buffer, which the kernel doubles. The system's default can be large
+/// enough for hours of announcements.
+constexpr int receive_buffer_bytes = 64 * 1024;
+
+/// Reads everything that was in the socket's buffer when the call began. The kernel charges more
+/// than 128 bytes for a frame, so `reads_max` only stops a flood.
 std::vector<Announcement> read_announcements(const Descriptor& socket, int family) {
-  constexpr int reads_max = 1024;
+  constexpr int reads_max = 2 * receive_buffer_bytes / 128;
   const std::size_t size = family == AF_INET ? sizeof(in_addr) : sizeof(in6_addr);
   std::vector<Announcement> all;
   for (int i = 0; i < reads_max; ++i) {
@@ -212,17 +225,17 @@ bool is_router(const std::string& interface) {
 
 }  // namespace
 
-void send_frame(int interface, std::uint16_t type, const HardwareAddress& to,
-                std::string_view payload) {
+std::error_code send_frame(Descriptor& packet_socket, int interface, std::uint16_t type,
+                           const HardwareAddress& to, std::string_view payload) {
   sockaddr_ll place = place_of(interface, type);
   place.sll_halen = ETH_ALEN;
   std::ranges::copy(to, std::begin(place.sll_addr));
-  // Closing a packet socket blocks for an RCU grace period, often more than 10 ms, which could make
-  // the keeper miss a deadline. This one receives nothing, so it stays open.
-  static Descriptor out;
-  if (!out.is_open()) out = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  static_cast<void>(sendto(out.get(), payload.data(), payload.size(), MSG_DONTWAIT,
-                           reinterpret_cast<const sockaddr*>(&place), sizeof place));
+  if (!packet_socket.is_open())
+    packet_socket = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  const bool is_sent = packet_socket.is_open() &&
+                       sendto(packet_socket.get(), payload.data(), payload.size(), MSG_DONTWAIT,
+                              reinterpret_cast<const sockaddr*>(&place), sizeof place) >= 0;
+  return {is_sent ? 0 : errno, std::generic_category()};
 }
 
 void announce_address(const VirtualAddress& address) {
@@ -240,6 +253,8 @@ void announce_address(const VirtualAddress& address) {
 ArpNdpProbe::Receiver ArpNdpProbe::open_receiver(const VirtualAddress& address) const {
   Receiver receiver{address.interface, address.family,
                     Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)}};
+  setsockopt(receiver.socket.get(), SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes,
+             sizeof receive_buffer_bytes);
   ClaimFilter filter{address.family};
   for (const VirtualAddress& it : addresses_) {
     if (receiver.covers(it)) filter.accept(it);

@@ -183,14 +183,18 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
 /// A spare installs its rules in advance, so the operator learns of this before a failover fails.
 void VipMonitor::on_guard_refused(const keeper::GuardRefused& refusal) {
   if (std::exchange(guard_warning_, refusal.message) == refusal.message) return;
-  log_.warn("address", guard_warning_);
+  if (guard_warning_.empty()) {
+    log_.info("address", "the nftables rules for " + settings_.addresses_text() + " work again");
+  } else {
+    log_.warn("address", guard_warning_);
+  }
   listener_.on_change();
 }
 
 const std::string& VipMonitor::trouble() const {
   if (!link_down_warning_.empty()) return link_down_warning_;
   if (!conflict_warning_.empty()) return conflict_warning_;
-  if (!listener_.has_addresses()) return guard_warning_;
+  if (!guard_warning_.empty() || !listener_.has_addresses()) return guard_warning_;
   return duplicate_warning_.empty() ? no_route_warning_ : duplicate_warning_;
 }
 

@@ -125,19 +125,11 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
         "cannot add the virtual IP: it must first be removed from the interface, and that failed");
   }
   const os::AddressCache cache;
-  for (std::size_t i = 0; i < guards_.size(); ++i) {
-    const bool is_due = now >= renew_at_[i];
-    // Somebody might have removed the rules, or the interface along with its address.
-    const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i], cache);
-    const bool needs_rules = is_lost || (is_due && !guards_[i].is_installed());
-    if (auto installed = needs_rules ? install_guard(i, cache) : std::expected<void, std::string>{};
-        !installed) {
-      // The other machines rely on these rules, so they would not wait for the addresses to expire
-      // if this machine crashed.
-      static_cast<void>(release());
-      return installed;
-    }
-    guards_[i].open();
+  if (auto guarded = renew_guards(now, cache); !guarded) {
+    // The other machines rely on these rules, so they would not wait for the addresses to expire if
+    // this machine crashed.
+    static_cast<void>(release());
+    return guarded;
   }
   if (now >= renew_at_.back()) watch_links(now);
   if (auto kept = renew_lifetimes(now, left, cache); !kept) return kept;
@@ -150,6 +142,33 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   // If this process has just stalled, the lease might have expired. In that case we have added back
   // addresses that the kernel or the node had already removed.
   if (host_.now() >= *beat.lease_end || is_forbidden()) static_cast<void>(release());
+  return {};
+}
+
+/// A failure to open a guard is always reported, but is an error only if the guard is closed by
+/// now.
+std::expected<void, std::string> VipHolder::renew_guards(Instant now,
+                                                         const os::AddressCache& cache) {
+  std::string failure;
+  for (std::size_t i = 0; i < guards_.size(); ++i) {
+    const bool is_due = now >= renew_at_[i];
+    // Somebody might have removed the rules, or the interface along with its address.
+    const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i], cache);
+    if (is_lost || (is_due && !guards_[i].is_installed())) {
+      if (auto installed = install_guard(i, cache); !installed) return installed;
+    }
+    if (const auto opened = guards_[i].open(); !opened) {
+      failure = "cannot renew the nftables rules for the virtual IP " + addresses_[i].text +
+                ", so this machine cannot use the address: " + opened.error();
+    }
+  }
+  if (has_open_failed_ || !failure.empty()) refusal_ = {failure};
+  has_open_failed_ = !failure.empty();
+  if (!has_open_failed_) {
+    guards_opened_at_ = now;
+  } else if (!held_since_ || now >= guards_opened_at_ + address_open_time(guards_promise_)) {
+    return std::unexpected(failure);
+  }
   return {};
 }
 

@@ -39,7 +39,7 @@ class VipHolder {
   /// checks every 10 s whether another machine also has one of them. None: there is no new result.
   [[nodiscard]] std::optional<AddressProbed> probe_result();
 
-  /// Returns each failure to install the nftables rules once. None: there is no new failure.
+  /// Returns each failure to install or renew the nftables rules once. None: there is no news.
   [[nodiscard]] std::optional<GuardRefused> take_refusal() { return std::exchange(refusal_, {}); }
 
   /// Blocks all traffic to the addresses and cancels acquire(). Returns false if an address might
@@ -61,6 +61,8 @@ class VipHolder {
   void set_guards(Duration promise);
   [[nodiscard]] bool are_addresses_free(Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
+  [[nodiscard]] std::expected<void, std::string> renew_guards(Instant now,
+                                                              const os::AddressCache& cache);
   [[nodiscard]] std::expected<void, std::string> renew_lifetimes(Instant now, Duration left,
                                                                  const os::AddressCache& cache);
   [[nodiscard]] std::expected<void, std::string> install_guard(std::size_t index,
@@ -91,6 +93,8 @@ class VipHolder {
   /// When to next renew the nftables rules that keep the addresses open. No regular renewal happens
   /// before this.
   Instant renew_guards_at_;
+  Instant guards_opened_at_;      ///< When all guards were last opened.
+  bool has_open_failed_ = false;  ///< The last attempt to open the guards failed.
   /// A renewal was skipped because too little of the lease was left, so the addresses might be
   /// closed.
   bool is_overdue_ = false;

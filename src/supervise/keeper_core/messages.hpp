@@ -92,9 +92,9 @@ struct AddressProbed {
   /// Another machine that has one of the addresses. None: the probe found no conflict.
   std::optional<AddressConflict> conflict{};
 };
-/// The kernel has refused the nftables rules for an address.
+/// The kernel has refused the nftables rules for an address, or the frame that renews them.
 struct GuardRefused {
-  std::string message{};  ///< A sentence for the operator.
+  std::string message{};  ///< A sentence for the operator. Empty: the renewals work again.
 };
 /// A program has exited, and all its descendants are dead. Only a foreground command's exit is
 /// reported earlier.

@@ -3,11 +3,14 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <linux/if_packet.h>
 #include <sched.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <chrono>
 #include <cstdlib>
+#include <filesystem>
 #include <set>
 #include <string>
 #include <thread>
@@ -15,12 +18,15 @@
 
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
+#include "os/process/processes.hpp"
+#include "os/vip/address_guard.hpp"
 #include "os/vip/vip_release.hpp"
 
 namespace duckduckgoose::os {
 namespace {
 
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 /// The shell inherits this thread's network namespace.
 void shell(const std::string& script) {
@@ -88,7 +94,7 @@ void probe_through_link_changes() {
   EXPECT_TRUE(link.probe().read_claims().empty()) << "expected earlier replies to be discarded";
 }
 
-/// All tests share one namespace, because send_frame() keeps the first socket that it opens.
+/// All tests share one namespace, because the sockets for sending frames stay open.
 void in_network_namespace(void (*test)()) {
   static Descriptor shared;
   bool is_possible = false;
@@ -117,6 +123,59 @@ TEST(ArpNdpProbe, ignores_replies_from_another_interface_of_this_machine) {
     EXPECT_THAT(link.find_claims(), ElementsAre(63, 65));  // gives the reply time to arrive
     EXPECT_TRUE(probe.read_claims().empty());
     shell("ip link del own0");
+  });
+}
+
+/// The receive buffer sizes of this process's packet sockets that are bound to an interface.
+std::vector<int> receiver_buffer_sizes() {
+  std::vector<int> sizes;
+  for (const auto& it : std::filesystem::directory_iterator{"/proc/self/fd"}) {
+    const int descriptor = std::stoi(it.path().filename());
+    sockaddr_ll place{};
+    socklen_t length = sizeof place;
+    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&place), &length) != 0) continue;
+    if (place.sll_family != AF_PACKET || place.sll_ifindex == 0) continue;
+    length = sizeof(int);
+    getsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &sizes.emplace_back(), &length);
+  }
+  return sizes;
+}
+
+// With net.core.rmem_default, a buffer could hold more old announcements than listen() discards.
+TEST(ArpNdpProbe, has_small_buffers_regardless_of_the_default_size) {
+  in_network_namespace([] {
+    const Link link;
+    EXPECT_THAT(receiver_buffer_sizes(), ElementsAre(128 * 1024, 128 * 1024));
+  });
+}
+
+/// Creates an interface that has carrier but sends nothing, and announces an address on it until
+/// its queue holds more than a socket's buffer.
+void announce_on_stalled_interface() {
+  shell(R"(set -e; ip link add stalled up type veth peer name far; ip link set far up
+      tc qdisc add dev stalled root tbf rate 8bit burst 1600 limit 100000000)");
+  const int frames = std::stoi(read_pseudo_file("/proc/sys/net/core/wmem_default")) / 256;
+  for (int i = 0; i < frames; ++i) announce_address(*parse_virtual_address("10.0.2.1@stalled"));
+}
+
+TEST(StalledInterface, does_not_silence_arp_on_another_interface) {
+  in_network_namespace([] {
+    Link link;
+    announce_on_stalled_interface();
+    EXPECT_THAT(link.find_claims(), ElementsAre(63, 65));
+    shell("ip link del stalled");
+  });
+}
+
+TEST(AddressGuard, reports_that_it_cannot_send_its_frames) {
+  in_network_namespace([] {
+    const VirtualAddress address = *parse_virtual_address("10.0.0.1@eth0");
+    const AddressGuard guard{address, std::chrono::seconds{1}};
+    shell("ip link set lo up");
+    EXPECT_TRUE(guard.open());
+    shell("ip link set lo down");
+    EXPECT_THAT(guard.open().error(), HasSubstr("Network is down"));
+    EXPECT_EQ(AddressGuard::check_support(address).error(), "the loopback interface is down");
   });
 }
 

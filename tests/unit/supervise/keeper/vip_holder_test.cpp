@@ -18,6 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::ElementsAre;
+using testing::HasSubstr;
 
 /// A Host that provides only a clock, which is all that VipHolder needs. A test can advance it
 /// while the kernel is adding an address.
@@ -64,12 +65,17 @@ struct AddressesOfKeeper : ::testing::Test {
     return two;
   }
   /// Runs one iteration of the keeper's loop at time `at`, with a lease that expires `left` later.
-  void maintain(VipHolder& addresses, Duration at, Duration left = 900ms, Duration promise = 1s) {
+  [[nodiscard]] bool try_maintain(VipHolder& addresses, Duration at, Duration left = 900ms,
+                                  Duration promise = 1s) {
     world.run_until(began + at);
     clock.time = began + at;
-    world.call(keeper, [&] {
-      EXPECT_TRUE(addresses.maintain({.promise = promise, .lease_end = clock.time + left}));
-    });
+    const Beat beat{.promise = promise, .lease_end = clock.time + left};
+    bool ok = false;
+    world.call(keeper, [&] { ok = addresses.maintain(beat).has_value(); });
+    return ok;
+  }
+  void maintain(VipHolder& addresses, Duration at, Duration left = 900ms, Duration promise = 1s) {
+    EXPECT_TRUE(try_maintain(addresses, at, left, promise));
   }
 
   fake::World world{1};
@@ -211,6 +217,45 @@ TEST_F(AddressesOfKeeper, are_restored_and_guarded_again_if_the_nftables_rules_a
   maintain(addresses, 1s);
   EXPECT_TRUE(world.addresses.is_guarded(0, "10.0.0.5"));
   EXPECT_TRUE(addresses.has_addresses());
+}
+
+TEST_F(AddressesOfKeeper, are_kept_if_one_renewal_of_their_rules_fails_but_it_is_reported) {
+  VipHolder addresses{clock, workload(true)};
+  addresses.acquire({});
+  maintain(addresses, 0ms);
+  maintain(addresses, 400ms);
+  EXPECT_FALSE(addresses.take_refusal());
+  world.addresses.cannot_open = {0};
+  maintain(addresses, 700ms);
+  EXPECT_THAT(addresses.take_refusal().value().message, HasSubstr("the frame was not sent"));
+  world.addresses.cannot_open.clear();
+  maintain(addresses, 800ms);
+  EXPECT_EQ(addresses.take_refusal().value().message, "");
+  maintain(addresses, 900ms);
+  EXPECT_FALSE(addresses.take_refusal());
+  EXPECT_THAT(had_it, ElementsAre(true));
+}
+
+// The rules lapse 10 s after their last renewal, which would leave the addresses unguarded.
+TEST_F(AddressesOfKeeper, are_given_up_once_their_rules_have_closed_and_cannot_be_renewed) {
+  VipHolder addresses{clock, workload(true)};
+  addresses.acquire({});
+  maintain(addresses, 0ms);
+  world.addresses.cannot_open = {0};
+  EXPECT_TRUE(try_maintain(addresses, 400ms));
+  EXPECT_FALSE(try_maintain(addresses, 500ms));
+  EXPECT_FALSE(addresses.has_addresses());
+}
+
+TEST_F(AddressesOfKeeper, are_not_added_if_their_rules_cannot_be_opened) {
+  VipHolder addresses{clock, workload(true)};
+  addresses.acquire({});
+  maintain(addresses, 0ms);
+  world.call(keeper, [&] { EXPECT_TRUE(addresses.release()); });
+  world.addresses.cannot_open = {0};
+  addresses.acquire({});
+  EXPECT_FALSE(try_maintain(addresses, 100ms));
+  EXPECT_FALSE(world.addresses.is_set(0, "10.0.0.5"));
 }
 
 // Without a new announcement, neighbours would keep sending traffic to the machine that held the
