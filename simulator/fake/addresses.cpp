@@ -114,6 +114,8 @@ fake::MachineIndex this_machine() { return World::the().machine_of(World::the().
 std::expected<void, std::string> renew_address(const VirtualAddress& address,
                                                std::chrono::seconds lifetime,
                                                const AddressCache& /*cache*/) {
+  if (World::the().addresses.cannot_add.contains(this_machine()))
+    return std::unexpected("cannot add " + address.text);
   World::the().addresses.keep(this_machine(), address.text, lifetime);
   return {};
 }
@@ -169,8 +171,20 @@ bool is_link_down(const VirtualAddress& /*address*/) {
   return World::the().addresses.links_down.contains(this_machine());
 }
 
-Reachability reachability(const VirtualAddress& /*address*/, const AddressCache& /*cache*/) {
-  return Reachability::network;
+/// An interface's name says what it is: "missing", "disabled", "bridge", or else an ordinary one.
+bool has_interface(const VirtualAddress& address) { return address.interface != "missing"; }
+bool is_link_enabled(const VirtualAddress& address) {
+  return has_interface(address) && address.interface != "disabled";
+}
+bool has_virtual_carrier(const VirtualAddress& address) { return address.interface == "bridge"; }
+
+bool is_unconfigured(const VirtualAddress& /*address*/, const AddressCache& /*cache*/) {
+  return World::the().addresses.unconfigured.contains(this_machine());
+}
+
+Reachability reachability(const VirtualAddress& address, const AddressCache& cache) {
+  return is_unconfigured(address, cache) && !address.prefix ? Reachability::no_network
+                                                            : Reachability::network;
 }
 
 void ArpNdpProbe::listen() {}

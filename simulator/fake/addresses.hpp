@@ -47,6 +47,10 @@ class Addresses {
   std::function<void(std::size_t machine)> on_announcement;
   /// The machines whose link for the virtual IPs is down. Their other traffic is unaffected.
   std::set<std::size_t> links_down;
+  /// The machines whose interface for the virtual IPs has no address of its own.
+  std::set<std::size_t> unconfigured;
+  /// The machines on which os::renew_address() fails.
+  std::set<std::size_t> cannot_add;
   /// The machines on which os::AddressGuard::open() fails.
   std::set<std::size_t> cannot_open;
 

@@ -39,6 +39,15 @@ def three_hosts(folder, promise_ms, name="node", arguments=()):
     return hosts
 
 
+def start_runner(folder, host, words):
+    """Starts `run --name NAME ...`, given as `words`, beside the node on this host."""
+    # The hosts share /run, where a runner locks a directory named after its service.
+    runner = Host(folder, host.number, words[2], words, host.port)
+    runner.wrapper += ("unshare", "--mount", "sh", "-c",
+                       'mount -t tmpfs none /run/duckduckgoose-names && exec "$0" "$@"')
+    return runner.start_as([harness.PROGRAM, *words], DUCK_PORT=host.port)
+
+
 def three_local_nodes(folder, promise_ms):
     """Starts a cluster on loopback, which needs no namespaces."""
     first, *others = (faults.Kept(folder, harness.free_port()) for _ in range(3))

@@ -2,7 +2,9 @@
 
 #include <arpa/inet.h>
 #include <linux/capability.h>
+#include <linux/ethtool.h>
 #include <linux/if_addr.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
@@ -208,6 +210,32 @@ bool is_link_down(const VirtualAddress& address) {
   address.interface.copy(request.ifr_name, IFNAMSIZ - 1);
   if (ioctl(any.get(), SIOCGIFFLAGS, &request) != 0) return errno == ENODEV;
   return (request.ifr_flags & IFF_RUNNING) == 0;
+}
+
+bool is_link_enabled(const VirtualAddress& address) {
+  return (flags_of_interface(address).value_or(0) & IFF_UP) != 0;
+}
+
+bool has_virtual_carrier(const VirtualAddress& address) {
+  const Descriptor any{socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  ethtool_drvinfo info{};
+  info.cmd = ETHTOOL_GDRVINFO;
+  ifreq wanted{};
+  std::ranges::copy(address.interface, wanted.ifr_name);
+  wanted.ifr_data = reinterpret_cast<char*>(&info);
+  if (ioctl(any.get(), SIOCETHTOOL, &wanted) != 0) return false;
+  const std::string_view driver = info.driver;
+  return driver == "bridge" || driver == "tun";
+}
+
+bool is_unconfigured(const VirtualAddress& address, const AddressCache& cache) {
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  return std::ranges::none_of(std::array{AF_INET, AF_INET6}, [&](int family) {
+    return cache.has_failed(family) ||
+           std::ranges::any_of(cache.list(family), [interface](const AddressHere& it) {
+             return it.interface == interface && !it.is_ours;
+           });
+  });
 }
 
 bool lacks_arp(const VirtualAddress& address) {

@@ -66,6 +66,13 @@ class AddressCache {
 [[nodiscard]] bool has_interface(const VirtualAddress& address);
 /// True if the interface is missing, is down or has no carrier. False if its state is unknown.
 [[nodiscard]] bool is_link_down(const VirtualAddress& address);
+/// True if the interface exists and is administratively up, with or without carrier.
+[[nodiscard]] bool is_link_enabled(const VirtualAddress& address);
+/// True for a bridge or a tap device, whose carrier depends on what runs on this machine.
+[[nodiscard]] bool has_virtual_carrier(const VirtualAddress& address);
+/// True if the interface has no address of either family except virtual IPs, not even a link-local
+/// one. False if the query fails.
+[[nodiscard]] bool is_unconfigured(const VirtualAddress& address, const AddressCache& cache);
 /// True if the interface has no address resolution, as with WireGuard and other tunnels. Whether
 /// the address is reachable then depends only on the other machines' routes.
 [[nodiscard]] bool lacks_arp(const VirtualAddress& address);

@@ -1,4 +1,5 @@
-add_library(ddg_keeper STATIC vip_holder.cpp workload_processes.cpp keeper.cpp service_manager.cpp)
+add_library(ddg_keeper STATIC vip_holder.cpp vip_link.cpp workload_processes.cpp keeper.cpp
+            service_manager.cpp)
 target_link_libraries(ddg_keeper PUBLIC ddg_keeper_core ddg_os)
 
 # The parts of the keeper that make real system calls. The simulator replaces them with fakes.

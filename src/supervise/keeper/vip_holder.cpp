@@ -37,9 +37,11 @@ VipHolder::VipHolder(const Host& host, const os::Workload& workload)
       addresses_{workload.addresses},
       containment_{workload.containment},
       are_guarded_{os::has_guarded_vips(workload)},
+      has_hook_{!workload.on_goose.empty()},
+      has_health_check_{!workload.health_check.empty()},
       vip_release_{workload.addresses},
       renew_at_(addresses_.size()),
-      links_down_(workload.addresses.size()),
+      links_(addresses_.size()),
       announcements_{addresses_.size(), seed_of(addresses_)},
       probe_{addresses_} {}
 
@@ -55,7 +57,7 @@ std::expected<void, std::string> VipHolder::maintain(const Beat& beat) {
     return {};
   }
   const Instant now = host_.now();
-  if (!held_since_ && !are_addresses_free(now)) return {};
+  if (!held_since_ && (!are_addresses_free(now) || awaits_links(beat, now))) return {};
   if (auto renewed = renew(beat, now); !renewed) return renewed;
   announce(beat, now);
   if (held_since_ && now >= probe_at_) {
@@ -107,6 +109,23 @@ bool VipHolder::are_addresses_free(Instant now) {
   return false;
 }
 
+/// Delays the start of a turn while all addresses are withheld, because the command could not bind
+/// them. The goose moves a service away from a dead link, but with any other lease only the health
+/// check can do that, so it must be allowed to start.
+bool VipHolder::awaits_links(const Beat& beat, Instant now) {
+  if (has_hook_) return false;
+  const os::AddressCache cache;
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    if (links_[i].is_withheld()) {
+      links_[i].review(addresses_[i], now, cache);
+    } else {
+      links_[i].begin_turn(addresses_[i], now, cache);
+    }
+  }
+  const bool can_wait = beat.is_runner || !has_health_check_;
+  return can_wait && std::ranges::all_of(links_, &VipLink::is_withheld);
+}
+
 std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now) {
   const Duration left = beat.lease_end ? *beat.lease_end - now : Duration{0};
   const Duration until_last = left - lease_at_last_renewal(beat.promise, are_guarded_);
@@ -153,7 +172,8 @@ std::expected<void, std::string> VipHolder::renew_guards(Instant now,
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     const bool is_due = now >= renew_at_[i];
     // Somebody might have removed the rules, or the interface along with its address.
-    const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i], cache);
+    const bool is_lost =
+        is_due && held_since_ && !links_[i].is_withheld() && !os::has_address(addresses_[i], cache);
     if (is_lost || (is_due && !guards_[i].is_installed())) {
       if (auto installed = install_guard(i, cache); !installed) return installed;
     }
@@ -179,11 +199,18 @@ std::expected<void, std::string> VipHolder::renew_lifetimes(Instant now, Duratio
   const bool are_all_due = now >= std::ranges::max(renew_at_);
   for (std::size_t i = 0; i < addresses_.size(); ++i) {
     if (now < renew_at_[i]) continue;
-    may_have_addresses_ = true;
-    const auto lifetime = address_lifetime(left, are_guarded_);
-    if (auto kept = os::renew_address(addresses_[i], lifetime, cache); !kept) {
-      static_cast<void>(release());
-      return kept;
+    VipLink& link = links_[i];
+    const bool was_withheld = link.is_withheld();
+    if (held_since_) link.review(addresses_[i], now, cache);
+    if (!link.is_withheld()) {
+      may_have_addresses_ = true;
+      const auto lifetime = address_lifetime(left, are_guarded_);
+      auto kept = os::renew_address(addresses_[i], lifetime, cache);
+      if (!kept && !link.excuse_failure(addresses_[i], now)) {
+        static_cast<void>(release());
+        return kept;
+      }
+      if (kept && was_withheld) announcements_.restart(now);
     }
     const Duration share = interval * static_cast<int>(i + 1) / std::ssize(addresses_);
     renew_at_[i] = now + (are_all_due ? share : interval);
@@ -194,9 +221,7 @@ std::expected<void, std::string> VipHolder::renew_lifetimes(Instant now, Duratio
 /// Announcements are lost while a link is down, so they start over when the link comes back up.
 void VipHolder::watch_links(Instant now) {
   for (std::size_t i = 0; i < addresses_.size(); ++i) {
-    const bool is_down = os::is_link_down(addresses_[i]);
-    if (links_down_[i] && !is_down) announcements_.restart(now);
-    links_down_[i] = is_down;
+    if (links_[i].poll(addresses_[i], now)) announcements_.restart(now);
   }
 }
 
@@ -245,6 +270,7 @@ bool VipHolder::release() {
   request_.reset();
   held_since_.reset();
   std::ranges::fill(renew_at_, Instant{});
+  std::ranges::fill(links_, VipLink{});
   probe_deadline_.reset();
   const Instant now = host_.now();
   may_have_addresses_ = may_have_addresses_ && !vip_release_.begin(now);

@@ -12,6 +12,7 @@
 #include "os/vip/vip_release.hpp"
 #include "os/workload.hpp"
 #include "supervise/keeper/host.hpp"
+#include "supervise/keeper/vip_link.hpp"
 #include "supervise/keeper_core/announcements.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "supervise/keeper_core/messages.hpp"
@@ -27,7 +28,7 @@ class VipHolder {
 
   /// Makes maintain() add the addresses as soon as `when` allows, and keep them until release().
   void acquire(const TakeAddresses& when) { request_ = when; }
-  /// True if this machine has the addresses.
+  /// True if this machine has the addresses, except for any that a VipLink is withholding.
   [[nodiscard]] bool has_addresses() const { return held_since_.has_value(); }
 
   /// Adds or renews the addresses if acquire() was called and enough of the lease remains, and
@@ -60,6 +61,7 @@ class VipHolder {
  private:
   void set_guards(Duration promise);
   [[nodiscard]] bool are_addresses_free(Instant now);
+  [[nodiscard]] bool awaits_links(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew_guards(Instant now,
                                                               const os::AddressCache& cache);
@@ -80,6 +82,8 @@ class VipHolder {
   std::vector<os::VirtualAddress> addresses_;
   os::Containment containment_;
   bool are_guarded_;  ///< nftables rules block the addresses in time (see vip_timing.hpp).
+  bool has_hook_;     ///< There is an on-goose hook, which might configure the interfaces.
+  bool has_health_check_;
   os::VipRelease vip_release_;
   std::vector<os::AddressGuard> guards_;  ///< One for each address, if they are guarded.
   /// The promise (election timeout) that `guards_` were configured for.
@@ -102,8 +106,7 @@ class VipHolder {
   /// When to make the final renewal before the lease expires, unless the lease is extended.
   /// Instant::max(): none is scheduled.
   Instant last_renewal_at_ = Instant::max();
-  /// For each address, whether its link was down at the last renewal.
-  std::vector<bool> links_down_;
+  std::vector<VipLink> links_;  ///< One for each address.
   Announcements announcements_;
   os::ArpNdpProbe probe_;
   Instant probe_at_;  ///< When the next regular probe is sent.
