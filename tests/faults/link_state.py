@@ -5,8 +5,10 @@ usage: link_state.py PROGRAM; needs root
 
 import json
 import re
+import sys
 
-from tests.faults.cluster import Cluster, Host
+from tests.faults import neighbours
+from tests.faults.cluster import Cluster, Host, start_runner
 from tests.support import harness, namespaces
 
 SERVICES = {"web": "10.9.0.5/24@side", "mail": "10.9.0.6/24@side"}
@@ -40,11 +42,7 @@ class LinkState(harness.ClusterTest):
     def start_runners(self, host: Host) -> None:
         for name, vip in SERVICES.items():
             words = "run", "--name", name, "--vip", vip, "--", "sleep", "1000"
-            # The hosts share /run, where a runner locks a directory named after its service.
-            runner = Host(self.folder, host.number, name, words, host.port)
-            runner.wrapper += ("unshare", "--mount", "sh", "-c",
-                               'mount -t tmpfs none /run/duckduckgoose-names && exec "$0" "$@"')
-            self.nodes.append(runner.start_as([harness.PROGRAM, *words], DUCK_PORT=host.port))
+            self.nodes.append(start_runner(self.folder, host, words))
 
     def services(self) -> dict:
         return {it["name"]: it for it in self.ask(self.c, "/names")["names"]}
@@ -88,6 +86,77 @@ class LinkState(harness.ClusterTest):
         cause = "the network interface for its virtual IP was down"
         harness.until(f"the history of the service web says {cause!r}", lambda: cause in json.dumps(
             self.ask(self.c, "/names/web/history")))
+
+
+class OwnAddress(neighbours.AddressTest):
+    """One host, whose interface `side` has carrier but at first no address."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        namespaces.do("ip link add side up type veth peer side netns duck1")
+        self.addCleanup(namespaces.do, "ip link del side")
+        namespaces.do("ip -n duck1 link set side up")
+        self.host = self.first_alone()
+
+    def run_service(self, name: str, vips: str, *words: str) -> Host:
+        if "--" not in words:
+            words += "--", "sleep", "1000"
+        runner = Host(self.folder, 1, name, ("run", "--name", name, "--vip", vips, *words))
+        self.nodes.append(runner.start())
+        return runner
+
+    def remarks(self, kind: str) -> str:
+        return " ".join(it["what"] for it in self.host.survey()[kind])
+
+    def services_with_link_down(self) -> set[str]:
+        return {it["name"] for it in self.ask(self.host, "/names")["names"] if it.get("link_down")}
+
+    def test_spare_that_has_never_had_an_address_publishes_only_a_note(self) -> None:
+        self.run_service("web", "10.9.0.5@side", "--ready", "false")
+        harness.until("there is a note", lambda: "side has no address" in self.remarks("notes"))
+        self.assertNotIn("side has no address", self.remarks("findings"))
+        namespaces.do("ip -n duck1 address add 10.9.0.1/24 dev side")
+        harness.until("the note is gone", lambda: "side has no" not in self.remarks("notes"))
+
+    def test_link_counts_as_down_while_its_address_is_missing_unless_there_is_a_hook(self) -> None:
+        namespaces.do("ip -n duck1 address add 10.9.0.1/24 dev side")
+        hooked = self.run_service("hooked", "10.9.0.6@side", "--on-goose", "true")
+        web = self.run_service("web", "10.9.0.5@side")
+        for runner in hooked, web:
+            self.assert_says(runner, "starting the command")
+        namespaces.do("ip -n duck1 address del 10.9.0.1/24 dev side")
+        self.assert_says(web, "side has no address of its own, so 10.9.0.5 is unreachable")
+        harness.until("the service with the hook has noticed",
+                      lambda: "cannot reach 10.9.0.6" in self.remarks("findings"))
+        harness.until("only web's link is down", lambda: self.services_with_link_down() == {"web"})
+        namespaces.do("ip -n duck1 address add 10.9.0.1/24 dev side")
+        harness.until("no link is down", lambda: not self.services_with_link_down())
+
+    def test_vips_return_after_the_interface_was_set_down_and_up(self) -> None:
+        for address in "10.9.0.9/24 dev side", "fd09::9/64 dev side nodad":
+            namespaces.do(f"ip address add {address}")
+        self.serve(self.host)
+        runner = self.run_service("web", "10.9.0.5/24@side,fd09::5/64@side")
+        self.until_reached("fd09::5")
+        namespaces.do("ip -n duck1 link set side down")
+        namespaces.do("ip -n duck1 address flush dev side")
+        self.assert_says(runner, "side is down")
+        namespaces.do("ip -n duck1 link set side up")
+        for vip in "10.9.0.5", "fd09::5":
+            self.until_reached(vip)
+        self.assert_says(runner, "starting the command", times=1)
+
+    def test_command_can_bind_its_vip_on_a_bridge_without_carrier_or_address(self) -> None:
+        namespaces.do("ip link set side down")
+        namespaces.do("ip -n duck1 link add br0 type bridge")
+        self.addCleanup(namespaces.do, "ip -n duck1 link del br0")
+        namespaces.do("ip -n duck1 link set side master br0")
+        namespaces.do("ip -n duck1 link set br0 addrgenmode none up")
+        harness.until("the bridge has no carrier",
+                      lambda: "NO-CARRIER" in neighbours.text_of("ip -n duck1 link show br0"))
+        bind = "import socket; socket.create_server(('10.9.0.5', 80)); print('it is', 'bound')"
+        runner = self.run_service("web", "10.9.0.5@br0", "--", sys.executable, "-c", bind)
+        self.assert_says(runner, "it is bound")
 
 
 if __name__ == "__main__":

@@ -323,6 +323,7 @@ void SupervisorDriver::note_redirect(const std::string& variable, std::string_vi
 std::vector<std::string> SupervisorDriver::notes() const {
   std::vector<std::string> all;
   if (auto warning = os::swap_warning()) all.push_back(*std::move(warning));
+  if (vip_monitor_ && !vip_monitor_->note().empty()) all.push_back(vip_monitor_->note());
   for (const auto& [variable, is_redirected] : redirected_checks_) {
     if (is_redirected) all.push_back(redirect_note(variable));
   }

@@ -20,10 +20,10 @@ const std::string topic = "address elsewhere";
 constexpr Duration link_down_poll_interval = std::chrono::milliseconds{200};
 
 /// A sentence on why other machines cannot reach this address. Empty: they can.
-std::string why_unreachable(const os::VirtualAddress& it, const os::AddressCache& cache) {
+std::string why_unreachable(const os::VirtualAddress& it, os::Reachability reachability) {
   const int usual = it.family == AF_INET ? 24 : 64;
   const int whole = it.family == AF_INET ? 32 : 128;
-  switch (os::reachability(it, cache)) {
+  switch (reachability) {
     case os::Reachability::network:
       return {};
     case os::Reachability::local_only:
@@ -34,8 +34,8 @@ std::string why_unreachable(const os::VirtualAddress& it, const os::AddressCache
           it.interface, it.text, whole);
     case os::Reachability::no_network:
       return fmt::format(
-          "other machines cannot reach {1}, because {0} has no route and no address of its own; "
-          "add the network's prefix length, as in --vip {1}/{2}@{0}",
+          "{0} has no address of its own and no route, so other machines cannot reach {1} there; "
+          "configure {0}, or add the network's prefix length, as in --vip {1}/{2}@{0}",
           it.interface, it.text, usual);
     case os::Reachability::outside_subnet:
       // A shorter prefix adds an on-link route, which cuts off clients that are behind a router.
@@ -55,6 +55,8 @@ struct VipMonitor::KernelReport {
   std::string set_by_others{};
   std::string link_down{};
   std::vector<std::string> unreachable{};
+  std::vector<os::VirtualAddress> without_network{};  ///< Those with Reachability::no_network.
+  std::vector<std::string> with_network{};  ///< All others whose interface exists, as text.
   std::atomic<bool> is_complete = false;
 
   void query(const std::vector<os::VirtualAddress>& addresses) {
@@ -65,8 +67,15 @@ struct VipMonitor::KernelReport {
       if (os::is_link_down(it))
         link_down =
             it.interface + " is down or missing, so " + it.text + " is unreachable on this machine";
-      if (std::string why = why_unreachable(it, cache); !why.empty())
+      const os::Reachability reachability = os::reachability(it, cache);
+      if (std::string why = why_unreachable(it, reachability); !why.empty())
         unreachable.push_back(std::move(why));
+      if (cache.has_failed(it.family)) continue;
+      if (reachability == os::Reachability::no_network) {
+        without_network.push_back(it);
+      } else if (os::has_interface(it)) {
+        with_network.push_back(it.text);
+      }
     }
     is_complete = true;
   }
@@ -95,7 +104,8 @@ void VipMonitor::poll() {
   }
   const bool is_complete = report_->is_complete;
   Duration wait = report_poll_interval;
-  if (is_complete) wait = report_->link_down.empty() ? poll_interval : link_down_poll_interval;
+  if (is_complete)
+    wait = why_link_is_down(*report_).empty() ? poll_interval : link_down_poll_interval;
   timer_ = loop_.timer_at(net::Loop::now() + wait, [this] { poll(); });
   if (is_complete) apply(*std::exchange(report_, nullptr));
 }
@@ -122,11 +132,17 @@ void VipMonitor::apply(const KernelReport& report) {
   if (is_here && !std::exchange(is_reachability_logged_, true)) {
     for (const std::string& why : report.unreachable) log_.warn("address", why);
   }
-  const bool is_new_state = update_carrier_state(!report.link_down.empty());
-  const bool is_other_link =
-      std::exchange(link_down_warning_, report.link_down) != report.link_down;
+  once_connected_.insert(report.with_network.begin(), report.with_network.end());
+  const std::string link_down = why_link_is_down(report);
+  const bool is_new_state = update_carrier_state(!link_down.empty());
+  const bool is_other_link = std::exchange(link_down_warning_, link_down) != link_down;
   if (is_other_link) log_links();
-  if (is_other_link || is_new_state) listener_.on_change();
+  const bool has_note =
+      !is_here && link_down.empty() && !has_hook() && !report.without_network.empty();
+  const std::string note =
+      has_note ? why_unreachable(report.without_network.front(), os::Reachability::no_network) : "";
+  const bool is_other_note = std::exchange(no_address_note_, note) != note;
+  if (is_other_link || is_new_state || is_other_note) listener_.on_change();
   if (conflict_warning_ == before) return;
   if (conflict_warning_.empty()) {
     log_.info("address",
@@ -137,6 +153,18 @@ void VipMonitor::apply(const KernelReport& report) {
     log_.warn("address", conflict_warning_);
   }
   listener_.on_change();
+}
+
+/// NetworkManager leaves an interface with carrier but without an address if DHCP fails or its
+/// profile is deactivated. Returns a sentence, which is empty if all links work.
+std::string VipMonitor::why_link_is_down(const KernelReport& report) const {
+  if (!report.link_down.empty() || has_hook()) return report.link_down;
+  for (const os::VirtualAddress& it : report.without_network) {
+    if (!once_connected_.contains(it.text)) continue;
+    return it.interface + " has no address of its own, so " + it.text +
+           " is unreachable on this machine";
+  }
+  return {};
 }
 
 /// These messages are throttled, because a link with a loose cable can flap all day.

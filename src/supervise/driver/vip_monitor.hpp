@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "log/log.hpp"
@@ -19,7 +20,7 @@ class VipMonitor {
   struct Listener {
     std::function<bool()> has_addresses;  ///< Whether this machine currently has the addresses.
     std::function<void()> on_free;    ///< Another program's conflicting address has been removed.
-    std::function<void()> on_change;  ///< trouble() or carrier_state() has changed.
+    std::function<void()> on_change;  ///< trouble(), note() or carrier_state() has changed.
   };
   /// `workload` must outlive this object.
   VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& workload, Listener listener);
@@ -41,7 +42,10 @@ class VipMonitor {
   [[nodiscard]] bool has_local_conflict() const { return !conflict_warning_.empty(); }
   /// A sentence on why clients might not reach this machine at an address. Empty: no known reason.
   [[nodiscard]] const std::string& trouble() const;
-  /// The state of the links that carry the addresses, as of the last poll.
+  /// A sentence on why this spare might be unreachable if it took over. Empty: no known reason.
+  [[nodiscard]] const std::string& note() const { return no_address_note_; }
+  /// The state of the links that carry the addresses, as of the last poll. A link also counts as
+  /// down if its interface has lost its own address.
   [[nodiscard]] names::CarrierState carrier_state() const { return carrier_state_; }
 
   static constexpr Duration poll_interval = std::chrono::seconds{2};
@@ -51,6 +55,9 @@ class VipMonitor {
  private:
   struct KernelReport;
   void apply(const KernelReport& report);
+  [[nodiscard]] std::string why_link_is_down(const KernelReport& report) const;
+  /// True if there is an on-goose hook, which might configure the interfaces.
+  [[nodiscard]] bool has_hook() const { return !settings_.programs.on_goose.empty(); }
   void log_links();
   [[nodiscard]] bool update_carrier_state(bool is_link_down);
 
@@ -59,10 +66,13 @@ class VipMonitor {
   const WorkloadSettings& settings_;
   Listener listener_;
   // Each of these strings describes a problem in a sentence, and is empty if there is none.
-  std::string duplicate_warning_;       ///< Another machine also has an address.
-  std::string conflict_warning_;        ///< Another program has added an address to this machine.
-  std::string no_route_warning_;        ///< Other machines have no route to an address.
-  std::string link_down_warning_;       ///< An interface is down.
+  std::string duplicate_warning_;  ///< Another machine also has an address.
+  std::string conflict_warning_;   ///< Another program has added an address to this machine.
+  std::string no_route_warning_;   ///< Other machines have no route to an address.
+  std::string link_down_warning_;  ///< An interface is down or has lost its address.
+  std::string no_address_note_;    ///< An interface has never had an address.
+  /// The virtual IPs whose interface has had an address of its own since this process started.
+  std::set<std::string> once_connected_;
   std::string guard_warning_;           ///< The kernel has refused the nftables rules.
   bool is_reachability_logged_ = true;  ///< Reachability has been logged since the last on_added().
   /// The report that the thread fills in. Null: no query is in progress.
