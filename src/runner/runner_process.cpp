@@ -408,6 +408,9 @@ void RunnerProcess::report_state() {
   }
   if (is_stop_confirmed() && !lease_source_->has_lease())
     lease_source_->set_unconfirmed_stop(false);
+  const std::string warning = grace_warning(facts());
+  if (std::exchange(grace_warning_, warning) != warning && !warning.empty())
+    log_.warn("setting", warning);
   names::Report report = report_of(facts());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
   const supervise::StandAside& aside = driver_->supervisor().stand_aside();

@@ -102,6 +102,7 @@ class RunnerProcess {
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string logged_state_;    ///< The state as last logged.
   std::string shown_state_;     ///< The state as last shown in `systemctl status`.
+  std::string grace_warning_;   ///< The last result of grace_warning().
   bool is_stopping_ = false;    ///< stop() was called.
   bool has_ended_ = false;      ///< `on_end_` has been scheduled or called.
   ProcessExit pending_exit_;    ///< The exit code and message to use after a stop.

@@ -1,5 +1,7 @@
 #include "runner/runner_report.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "os/run_directory.hpp"
@@ -143,6 +145,33 @@ std::string unit_stop_failure(const Settings& settings) {
   return os::RunDirectory{settings.name}.read(os::RunDirectory::failed_stop);
 }
 
+/// A runner learns the election timeout only from its grants, so a spare cannot judge the setting.
+std::string grace_warning(const RunnerFacts& facts) {
+  const supervise::WorkloadSettings& workload = *facts.settings.workload;
+  const bool has_store = facts.settings.external_store.has_value();
+  if (!workload.grace || (!has_store && !facts.lease_source.has_lease())) return {};
+  const Duration limit = workload.grace_for(facts.lease_source.promise());
+  // A program that uses the library must stop working when its lease expires, despite any delay.
+  const Duration extra = facts.settings.uses_library ? Duration{0} : workload.safe_takeover_delay();
+  if (*workload.grace <= limit + extra) return {};
+  std::string advice = "; to give the service more time to stop, set DUCK_TAKEOVER_DELAY";
+  if (has_store) {
+    advice = "; to give the service more time to stop, raise DUCK_LEASE";
+  } else if (facts.settings.uses_library) {
+    advice =
+        "; DUCK_TAKEOVER_DELAY does not help a program that uses the library, so lower "
+        "DUCK_GRACE";
+  } else if (workload.takeover_delay > Duration{0}) {
+    advice = ", and DUCK_TAKEOVER_DELAY adds only " + to_text(workload.takeover_delay) +
+             "; to give the service more time to stop, raise the delay";
+  }
+  return fmt::format(
+      "DUCK_GRACE (--grace) is {}, but the grace period is limited to {}, half the {}{} on every "
+      "machine",
+      to_text(*workload.grace), to_text(limit),
+      has_store ? "lease duration" : "election timeout (promise)", advice);
+}
+
 names::Report report_of(const RunnerFacts& facts) {
   const Instant now = net::Loop::now();
   names::Report report{.trouble = trouble_of(facts, now),
@@ -154,6 +183,8 @@ names::Report report_of(const RunnerFacts& facts) {
     report.on_duck_failure = facts.driver.supervisor().last_hook().displayed_failure();
   }
   report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
+  if (std::string note = grace_warning(facts); !note.empty())
+    report.notes.push_back(std::move(note));
   auto [state, why] = facts.lease_source.has_lease() ? with_lease(facts, now)
                                                      : without_lease(facts, report.trouble, now);
   report.state = state;

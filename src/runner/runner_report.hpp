@@ -26,6 +26,9 @@ struct RunnerFacts {
   bool is_stopping = false;        ///< The runner is about to exit.
 };
 
+/// A warning that the service gets less time to stop than DUCK_GRACE asks for. Empty: it gets
+/// enough, or this runner does not know the limit.
+[[nodiscard]] std::string grace_warning(const RunnerFacts& facts);
 [[nodiscard]] names::Report report_of(const RunnerFacts& facts);
 /// One sentence about this machine: "waiting as a spare for mail". `trouble` is
 /// names::Report::trouble.

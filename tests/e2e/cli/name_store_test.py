@@ -69,6 +69,14 @@ class NameStoreTest(RunTest):
         runner.wait()
         self.check(harness.TRY_AGAIN, "mail is down", "status")  # released by the keeper
 
+    def test_runner_warns_if_the_grace_period_exceeds_half_the_lease(self):
+        FILE.write_text(f"{self.lines_of_store}DUCK_LEASE=8s\nDUCK_GRACE=5s\nCMD=sleep 1000\n")
+        self.assertEqual(harness.call("validate", "--strict", str(FILE))[0], 0)
+        runner = self.run_name()
+        self.assert_says(runner, "limited to 4s, half the lease duration; to give the service "
+                                 "more time to stop, raise DUCK_LEASE")
+        self.assertEqual(runner.stop(), 0)
+
     def test_another_store_script_does_not_get_the_service_files_variables(self):
         FILE.write_text(f"{self.lines_of_store}HOLD=yes\n")
         other = self.write_script("other.sh")

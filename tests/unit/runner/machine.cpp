@@ -88,15 +88,16 @@ void Machine::hear(net::LocalConnection& line, std::string_view text) {
   ASSERT_TRUE(it) << text;
   if (std::holds_alternative<names::RunnerHello>(*it)) {
     ++hellos;
-    line.send(
-        wire::encode_line(names::NodeHello{.version = "1", .id = NodeId{7}, .refused = refused}));
+    line.send(wire::encode_line(
+        names::NodeHello{.version = "1", .id = NodeId{7}, .refused = refused, .delays = true}));
   } else if (const auto* const ask = std::get_if<names::RunnerRequest>(&*it)) {
     if (said.empty() || said.back() != words_of(*ask)) said.push_back(words_of(*ask));
     last_request = *ask;
     asked_at = world.now();
     if (answers) line.send(wire::encode_line(answer_to(*ask)));
-  } else if (const auto* const report = std::get_if<names::Report>(&*it)) {
-    trouble = report->trouble;
+  } else if (const auto* const reported = std::get_if<names::Report>(&*it)) {
+    report = *reported;
+    trouble = report.trouble;
   }
 }
 

@@ -85,6 +85,7 @@ class Machine {
   Instant asked_at;                   ///< When the node read `last_request`.
   int hellos = 0;                     ///< How often the runner has connected.
   std::string trouble;                ///< The problem in the runner's last report.
+  names::Report report;               ///< The runner's last report.
   std::vector<std::string> programs;  ///< Starts and exits, such as "on-duck ends".
   /// The DUCK_* variables of the most recently started program, without the prefix.
   std::map<std::string, std::string> variables;
