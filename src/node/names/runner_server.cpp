@@ -18,6 +18,9 @@ namespace {
 /// The backoff for polling a dead runner's processes.
 constexpr Duration poll_min = std::chrono::milliseconds{5};
 constexpr Duration poll_max = std::chrono::milliseconds{50};
+/// How long a dead runner's processes can survive SIGKILL before `status` calls them stuck.
+constexpr Duration leftover_kill_time = std::chrono::seconds{2};
+constexpr const char* why_dead = "its runner has died";
 
 /// The marker that identifies a runner's processes if it dies.
 os::RunMarker run_of(const net::LocalConnection& socket, const names::RunnerHello& hello) {
@@ -293,7 +296,7 @@ void RunnerServer::end(names::RunnerId which) {
   if (!has_died && !is_alone && !(runner.token && runner.has_hook)) return forget(which);
   runner.socket.reset();
   runner.ended_at = net::Loop::now();
-  set_state(runner, names::ServiceState::stopping, "its runner has died");
+  set_state(runner, names::ServiceState::stopping, why_dead);
   if (has_died) runner.reaper.emplace(runner.run);
   if (is_alone) return poll_process(which, poll_min);
   poll_leftovers(which, poll_min);
@@ -358,6 +361,11 @@ void RunnerServer::poll_leftovers(names::RunnerId which, Duration backoff) {
       context_.log.repeat(LogLevel::warn, "names", "left by " + runner.name, runner.report.trouble);
     }
   }
+  const bool is_stuck = !found.empty() && now >= runner.ended_at + leftover_kill_time;
+  set_state(
+      runner, names::ServiceState::stopping,
+      std::string{why_dead} +
+          (is_stuck ? ", and a process cannot be killed (it might be stuck in disk I/O)" : ""));
   const Instant next_poll =
       now < runner.until ? std::min(now + backoff, runner.until) : now + backoff;
   runner.timer = context_.loop.timer_at(next_poll, [this, which, backoff] {

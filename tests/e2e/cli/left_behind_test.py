@@ -70,6 +70,8 @@ class LeftBehindTest(RunnersTest):
         runner.kill()
         harness.until(f"the service's status names the leftover daemon (PID {daemon})",
                       lambda: f"({daemon})" in self.cause(node))
+        harness.until("`status --all` says that a process cannot be killed",
+                      lambda: "a process cannot be killed" in json.dumps(node.survey()["findings"]))
         self.assertTrue(alive(daemon))
         # Anyone can read the run ID, but another service's runner must not be able to use it to
         # release this service.
