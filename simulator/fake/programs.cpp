@@ -75,7 +75,8 @@ void Programs::signal(pid_t program, int number) {
   if (found == all_.end() || found->second.exit_code) return;
   const auto stops_after =
       number == SIGKILL ? world_.prng.up_to(killed_within) : found->second.behaviour.stops_after;
-  if (stops_after) end_at(world_.now() + *stops_after, program, exit_code::signalled + number);
+  const Instant from = std::max(world_.now(), found->second.behaviour.stuck_until);
+  if (stops_after) end_at(from + *stops_after, program, exit_code::signalled + number);
 }
 
 std::optional<int> Programs::reap(pid_t program) {

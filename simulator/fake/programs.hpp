@@ -30,6 +30,8 @@ struct Behaviour {
   bool outlives_parent = false;
   /// How long a child keeps running after the program has exited by itself. None: it has no child.
   std::optional<Duration> leftover_runs_for{};
+  /// No signal takes effect before this time, as if the program were waiting for a hung disk.
+  Instant stuck_until{};
 };
 
 /// One of the goose's programs: its command, a hook or a health check. It is a single process and,

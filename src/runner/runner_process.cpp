@@ -423,7 +423,9 @@ void RunnerProcess::report_state() {
       (report.on_duck_failure || driver_->supervisor().is_clean())) {
     warn_if_failed(settings_.record_hook_result(report.on_duck_failure.has_value()));
   }
-  const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
+  const bool is_stuck = lease_source_->has_lease() && !driver_->supervisor().why_stuck().empty();
+  const bool needs_detail =
+      (report.state == names::ServiceState::failing || is_stuck) && report.trouble.empty();
   const std::string& line = lease_source_->has_lease() || !ready_check_
                                 ? driver_->supervisor().service().health().last_line()
                                 : ready_check_->last_line();

@@ -47,6 +47,9 @@ std::string why_not_ready(const RunnerFacts& facts) {
 
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
+  if (std::string why = facts.driver.supervisor().why_stuck();
+      !why.empty() && !facts.driver.supervisor().service().is_active())
+    return {stopping, std::move(why)};
   if (facts.lease_source.turn().stop_has_failed()) {
     if (facts.driver.supervisor().last_hook().is_interrupted()) return {stopping};
     const std::string why = unit_stop_failure(facts.settings);
@@ -64,6 +67,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
                                    Instant now) {
   using enum names::ServiceState;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  if (supervisor.is_unkillable()) return {aside, supervisor.why_stuck()};
   if (facts.is_stopping) return {aside, "the runner is stopping"};
   const bool is_aside = supervisor.stand_aside().refuses_lease(now) ||
                         !facts.lease_source.standing().vip_refusal.empty();

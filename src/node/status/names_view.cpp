@@ -118,12 +118,22 @@ std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& 
          "`";
 }
 
+/// What delays the stop on node `id`, with a leading colon. Empty: its runner has given no reason.
+std::string why_still_stopping(const StatusInputs& inputs, const std::string& name, NodeId id) {
+  const auto& services = inputs.granter.services();
+  if (!services.contains(name) || !services.at(name).contains(id)) return {};
+  const wire::RunnerStatus& runner = services.at(name).at(id).status;
+  const bool has_reason = runner.state == names::ServiceState::stopping && !runner.why.empty();
+  return has_reason ? ": " + runner.why.substr(0, why_bytes_max) : "";
+}
+
 /// The `cause` of a ServiceStatus that is blocked by node `id`.
 std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& name, NodeId id) {
   const std::string machine = display_address_of(inputs, id).value_or(wire::short_id(id));
   const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
   if (state == name.machines.end() || state->state != names::ServiceState::aside) {
-    return "waiting for the service to finish stopping on " + machine;
+    return "waiting for the service to finish stopping on " + machine +
+           why_still_stopping(inputs, name.name, id);
   }
   // For a systemd unit, the hook is built in, so the runner knows what the operator has to do.
   const auto& runner = inputs.granter.services().at(name.name).at(id).status;

@@ -1,6 +1,7 @@
 #include "supervise/supervisor/health_check.hpp"
 
 #include <chrono>
+#include <utility>
 
 #include "wire/duration.hpp"
 
@@ -37,6 +38,7 @@ void HealthCheck::on_timer(Step& step) {
   }
   if (state_.is(State::killed)) {
     failed_at_ = step.in.now;
+    is_stuck_ = true;
     set_verdict(step, "it timed out and cannot be killed", "");
     step.warn("health", "the health check timed out and cannot be killed", "health command");
   }
@@ -45,7 +47,12 @@ void HealthCheck::on_timer(Step& step) {
   step.wake_after(Timer::health, kill_interval);
 }
 
+void HealthCheck::on_dead(Step& step) {
+  if (std::exchange(is_stuck_, false)) step.out.status_changed = true;
+}
+
 void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
+  on_dead(step);
   if (state_.is(State::off)) return;
   const Instant now = step.in.now;
   const bool was_too_slow = state_.is(State::killed) && exit_code != 0;

@@ -36,7 +36,12 @@ class HealthCheck {
   /// Handles the response to Request::start_check. `ok` is true if the request reached the keeper.
   void on_start(Step& step, bool ok) { step.set(state_, ok ? State::running : State::waiting); }
   void on_exit(Step& step, int exit_code, RestartPolicy& policy);
+  /// Records that the check's process is dead. The keeper does not report the exit of a check that
+  /// it kills along with the other programs.
+  void on_dead(Step& step);
 
+  /// True from when a check has survived SIGKILL until it is dead, even after stop().
+  [[nodiscard]] bool is_stuck() const { return is_stuck_; }
   /// When the most recent check failed. None: it passed, or no check has run.
   [[nodiscard]] std::optional<Instant> failed_at() const { return failed_at_; }
   /// The result of the most recent check since start(), such as "exit code 7". Empty: it passed.
@@ -55,6 +60,7 @@ class HealthCheck {
   std::optional<Instant> failed_at_;
   std::optional<std::string> verdict_;
   std::string last_line_;
+  bool is_stuck_ = false;
 };
 
 }  // namespace duckduckgoose::supervise

@@ -72,13 +72,23 @@ bool Supervisor::is_healthy(Instant now) const {
 
 Condition Supervisor::condition(Instant now) const {
   using enum names::ServiceState;
-  if (state_.is(State::stopping, State::reopening)) {
-    return {stopping, is_unkillable_ ? "a process cannot be killed" : ""};
-  }
+  if (state_.is(State::stopping, State::reopening)) return {stopping, why_stuck()};
   if (!state_.is(State::active)) return {starting};
+  // The keeper does not report a command's exit until the command's other processes are dead.
+  if (is_unkillable_) return {failing, why_stuck()};
   Condition it = service_.condition(now, *workload_);
   const RecentFailure* const stayed = stand_aside_.recent_retry(now);
   return stayed == nullptr || it.state == failing ? it : Condition{failing, stayed->why()};
+}
+
+/// The keeper reports a survivor only after the stop timeout and keeper::kill_timeout, but a stuck
+/// health check is often known before the stop begins.
+std::string Supervisor::why_stuck() const {
+  const std::string fate = " cannot be killed (it might be stuck in disk I/O)";
+  if (service_.health().is_stuck()) return "the health check" + fate;
+  if (!is_unkillable_) return {};
+  const bool removes_vip = state_.is(State::stopping) && !workload_->programs.addresses.empty();
+  return "a process" + fate + (removes_vip ? ", or a virtual IP cannot be removed" : "");
 }
 
 void Supervisor::on(Step& step, Timer timer) {
@@ -264,6 +274,7 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
 
 void Supervisor::set_unkillable(Step& step, bool is_unkillable) {
   if (std::exchange(is_unkillable_, is_unkillable) != is_unkillable) step.out.status_changed = true;
+  if (!is_unkillable) service_.on_check_dead(step);
 }
 
 // ---- Stopping the work through the keeper
@@ -304,6 +315,7 @@ void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
 
 /// A warm command's hook must finish before the lease expires, so the watchdog stays armed for it.
 void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
+  set_unkillable(step, false);  // the hook starts only after all other programs are dead
   const bool is_by_keeper = fallback_.state() == Fallback::State::keeper;
   if (!is_by_keeper && fallback_.state() != Fallback::State::own_hook) return;
   step.info("hook", "starting " + phrases_.last_hook, "on-duck starts");

@@ -119,6 +119,9 @@ class Supervisor {
   [[nodiscard]] Condition condition(Instant now) const;
   /// True if a program has survived SIGKILL for keeper::kill_timeout.
   [[nodiscard]] bool is_unkillable() const { return is_unkillable_; }
+  /// A clause on what has survived SIGKILL, and so keeps the work from stopping. Empty: nothing
+  /// has.
+  [[nodiscard]] std::string why_stuck() const;
   /// True while this process is killing the programs or running the on-duck hook on the keeper's
   /// behalf. Exiting during that time would leave the cleanup incomplete.
   [[nodiscard]] bool is_falling_back() const {
