@@ -56,9 +56,11 @@ std::string leaves_text(const wire::ServiceStatus& name) {
 
 /// Describes the service's most serious problem for an operator. Empty: there is none.
 std::string remark_on(const wire::ServiceStatus& name) {
-  if (name.disabled && !name.stopping) return disabled_text(*name.disabled);
+  if (name.disabled && !name.stopping)
+    return disabled_text(*name.disabled) + stop_trouble_suffix(name);
   if (std::string trouble = wire::describe_trouble(name); !trouble.empty()) return trouble;
-  if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
+  if (name.goose && name.leaves.value_or(false))
+    return leaves_text(name) + stop_trouble_suffix(name);
   if (name.why) return *name.why;
   if (name.link_down) return link_down_text;
   if (name.differs) return differs_text;
@@ -126,6 +128,11 @@ std::optional<wire::ServiceStatus> name_like(TargetNode node, const std::string&
 std::string disabled_text(const wire::DisabledStatus& disabled) {
   return "disabled since " + local_time_text(disabled.since) +
          (disabled.because ? ": " + *disabled.because : "");
+}
+
+std::string stop_trouble_suffix(const wire::ServiceStatus& name) {
+  if (!name.goose || name.state != names::ServiceState::stopping || !name.why) return {};
+  return "; on " + address_or_id(*name.goose) + ", " + *name.why;
 }
 
 Expected<std::vector<wire::ServiceStatus>> fetch_services(const TargetNode& node) {

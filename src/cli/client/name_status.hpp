@@ -12,6 +12,9 @@ namespace duckduckgoose::cli {
 
 /// "disabled since 2026-12-26 09:30:00: restoring a backup"
 [[nodiscard]] std::string disabled_text(const wire::DisabledStatus& disabled);
+/// What delays the service's stop, in a form that can be appended to a sentence: "; on a:4001, a
+/// process cannot be killed". Empty: the service is not stopping, or no reason is known.
+[[nodiscard]] std::string stop_trouble_suffix(const wire::ServiceStatus& name);
 /// True if no reachable machine has or expects a runner for the service, for example because the
 /// service has been removed.
 [[nodiscard]] inline bool has_no_runners(const wire::ServiceStatus& name) {

@@ -61,7 +61,12 @@ std::string why_still_there(const TargetNode& target, const NameList& names, Nod
         return it.id == node && it.cordoned.value_or(false);
       });
   if (is_cordoned) {
-    return "the machine is still stopping its services; run this command again to keep waiting";
+    std::string trouble;
+    for (const wire::ServiceStatus& it : leaving(names, node)) {
+      if (trouble.empty()) trouble = stop_trouble_suffix(it);
+    }
+    return "the machine is still stopping its services" + trouble +
+           "; run this command again to keep waiting";
   }
   return "the cordon had no effect: older versions cannot cordon a witness or an observer; run "
          "`duckduckgoose handover --name " +

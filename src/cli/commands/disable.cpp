@@ -94,6 +94,7 @@ Expected<void> check_stops(const Values& values, const std::string& name,
 Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_point end,
                           std::set<std::string>& suspects) {
   bool was_disabled = false;
+  std::string trouble;
   Duration extra{0};
   for (; Clock::now() < end + extra; std::this_thread::sleep_for(stop_poll_interval)) {
     const auto service = look_up(it);
@@ -112,11 +113,12 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
       print_line("Waiting up to " + time_until(end + extra) + " for " + it.name + " to stop.");
     }
     add_suspects(service, suspects);
+    trouble = stop_trouble_suffix(*service);
   }
-  return refuse(exit_code::try_again,
-                "timed out: {0} {1}; run `duckduckgoose disable {0}` again to keep waiting",
-                it.name,
-                was_disabled ? "is disabled, but might still be running" : "might not be disabled");
+  return refuse(
+      exit_code::try_again,
+      "timed out: {0} {1}{2}; run `duckduckgoose disable {0}` again to keep waiting", it.name,
+      was_disabled ? "is disabled, but might still be running" : "might not be disabled", trouble);
 }
 
 /// A sentence, with a leading space, that says where the service was running. Empty: the machine is

@@ -10,7 +10,7 @@ import signal
 import subprocess
 import urllib.request
 
-from tests.support import ROOT, harness, sandbox
+from tests.support import ROOT, harness, processes, sandbox
 from tests.support.runner_fixture import Runner, ServiceTest
 
 NAMES = pathlib.Path("/etc/duckduckgoose/names.d")
@@ -53,6 +53,30 @@ class States(StatesTest):
             it for service in self.ask(self.c, "/history?names")["names"]
             for it in service["tenures"][0].get("outages", []) if "until" in it])
         self.assertEqual(outage["why"], "its health check is failing: exit code 1")
+
+    def test_commands_say_that_a_stuck_health_check_delays_the_stop(self):
+        # Without CAP_KILL, not even root can kill a process that belongs to another user.
+        runner = self.node(Runner, self.a.port)
+        runner.log = pathlib.Path(self.folder, "powerless.log")
+        runner.wrapper = ["setpriv", "--bounding-set", "-kill", "--inh-caps", "-kill"]
+        runner.start_for(self.name, "--contain", "sweep", "--start-timeout", "1m", "--health",
+                         "exec setpriv --reuid 65534 sleep 1000", "--", "sleep", "1000")
+        self.assert_says(runner, "the health check timed out and cannot be killed")
+        check, = (it for it in processes.children(runner.process.pid)
+                  if pathlib.Path(f"/proc/{it}").stat().st_uid == 65534)
+        self.addCleanup(processes.kill, check)
+        self.run_at(self.b.port)
+        self.until_machines("starting", "waiting")
+        cause = "the health check cannot be killed"
+        for words in (("cordon",), ("disable", self.name)):
+            code, _, err = self.a.command(*words, "--timeout", "5s")
+            self.assertEqual(code, harness.TRY_AGAIN, err)
+            self.assertIn(cause, err)
+            self.assertIn(cause, self.c.command("status")[1])
+            self.assertIn(cause, json.dumps(self.c.survey()["findings"]))
+        processes.kill(check)
+        harness.until("`status` no longer mentions the health check",
+                      lambda: cause not in self.c.command("status")[1])
 
     def test_service_is_failing_if_its_command_does_not_keep_running(self):
         for command, why in (("exit 3", "its command failed with exit code 3"),

@@ -119,6 +119,19 @@ TEST(NameText, shows_the_active_machine_and_the_spares) {
       << "expected no line about spares, because the goose's list of them is unavailable";
 }
 
+TEST(NamesText, says_what_delays_the_stop_of_a_service_that_is_moving_or_disabled) {
+  wire::ServiceStatus moving = on(c, "mail", {a});
+  moving.state = names::ServiceState::stopping;
+  moving.why = "a process cannot be killed";
+  wire::ServiceStatus disabled = moving;
+  moving.leaves = true;
+  disabled.disabled.emplace();
+  for (const wire::ServiceStatus& it : {moving, disabled}) {
+    EXPECT_THAT(service_table_lines({it}, plain).back(),
+                EndsWith("; on c:4001, a process cannot be killed"));
+  }
+}
+
 TEST(NameText, explains_why_a_service_is_down) {
   wire::NameStatus status;
   status.name = "report";
