@@ -18,10 +18,11 @@ using namespace std::chrono_literals;
 
 constexpr Duration timeout = 10s;
 
-/// A shell that starts a daemon and then writes a byte to the descriptor `tell`.
+/// A shell that starts a daemon and then writes a byte to the descriptor `tell`. The shell opens
+/// the descriptor by its path, because dash rejects `>&N` if N has more than one digit.
 Program with_daemon(int tell, const std::string& then) {
-  const std::string text = "sh -c 'setsid sleep 1000 &'; printf x >&" + std::to_string(tell) +
-                           "; exec " + std::to_string(tell) + ">&-; " + then;
+  const std::string text =
+      "sh -c 'setsid sleep 1000 &'; printf x >/proc/self/fd/" + std::to_string(tell) + "; " + then;
   return {.argv = {"sh", "-c", text}, .environment = environment_with({})};
 }
 
