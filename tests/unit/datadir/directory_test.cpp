@@ -5,12 +5,12 @@
 #include <gtest/gtest.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "children.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
 #include "lives.hpp"
@@ -155,11 +155,11 @@ TEST_F(OnDisk, the_lock_is_released_when_the_process_that_holds_it_dies) {
     pause();
   }
   char letter = 'n';
-  ASSERT_EQ(read(ready[0], &letter, 1), 1);
+  ASSERT_EQ(read_from_child(ready[0], &letter, 1), 1);
   ASSERT_EQ(letter, 'y');
   const auto refused = open();
   kill(child, SIGKILL);
-  EXPECT_EQ(waitpid(child, nullptr, 0), child);
+  EXPECT_EQ(wait_for_child(child), child);
   close(ready[0]);
   close(ready[1]);
   ASSERT_FALSE(refused);
@@ -185,11 +185,11 @@ TEST_F(OnDisk, killing_a_process_does_not_lose_a_completed_save) {
     close(returned[1]);
     std::uint64_t last = 0;
     for (int count = 0; count < 10; ++count) {
-      ASSERT_EQ(read(returned[0], &last, sizeof last), ssize_t{sizeof last});
+      ASSERT_EQ(read_from_child(returned[0], &last, sizeof last), ssize_t{sizeof last});
     }
     kill(child, SIGKILL);
-    EXPECT_EQ(waitpid(child, nullptr, 0), child);
-    while (read(returned[0], &last, sizeof last) == ssize_t{sizeof last}) continue;
+    EXPECT_EQ(wait_for_child(child), child);
+    while (read_from_child(returned[0], &last, sizeof last) == ssize_t{sizeof last}) continue;
     close(returned[0]);
     const auto loaded = open()->load().value();
     ASSERT_TRUE(loaded);

@@ -3,11 +3,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <functional>
 
+#include "children.hpp"
 #include "datadir/format.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
@@ -397,7 +399,12 @@ TEST_F(HotSaveOnDisk, never_exposes_a_partly_written_record_to_readers) {
     _exit(1);
   }
   std::uint64_t last = 0;
+  const auto deadline = std::chrono::steady_clock::now() + child_timeout;
   for (int look = 0; look < 2'000 || last < 3; ++look) {
+    if (last < 3 && std::chrono::steady_clock::now() > deadline) {
+      ADD_FAILURE() << "expected the child to save the record twice";
+      break;
+    }
     ASSERT_EQ(waitpid(child, nullptr, WNOHANG), 0);
     const auto found = read_record(files_, data_);
     ASSERT_TRUE(found) << found.error().message;
@@ -407,7 +414,7 @@ TEST_F(HotSaveOnDisk, never_exposes_a_partly_written_record_to_readers) {
     ASSERT_EQ(found->record, saved_record(last));
   }
   kill(child, SIGKILL);
-  EXPECT_EQ(waitpid(child, nullptr, 0), child);
+  EXPECT_EQ(wait_for_child(child), child);
   EXPECT_GE(Directory::open(files_, data_)->load().value()->saves, last);
 }
 

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "children.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::elector {
@@ -45,18 +46,26 @@ class Scripts : public testing::Test {
         StoreListener{.on_error = [this](const std::string& it) { said_.push_back(it); },
                       .on_dead = [this] { loop_.stop(); }});
   }
+  /// Runs the loop until a callback stops it.
+  void run_loop() {
+    const net::Timer limit = loop_.timer_at(net::Loop::now() + long_enough + 10s, [this] {
+      ADD_FAILURE() << "expected the script to finish, or its own timeout to expire";
+      loop_.stop();
+    });
+    loop_.run();
+  }
   std::optional<ReadResult> read() {
     std::optional<ReadResult> shown;
     script_->read([&](const std::optional<ReadResult>& read_result) {
       shown = read_result;
       loop_.stop();
     });
-    loop_.run();
+    run_loop();
     return shown;
   }
   void swap(const std::string& version, const LeaseRecord& next = record) {
     script_->swap({.version = version, .record = next}, [this] { loop_.stop(); });
-    loop_.run();
+    run_loop();
   }
   [[nodiscard]] std::string text_of(const std::string& name) const {
     std::ostringstream text;
@@ -65,10 +74,12 @@ class Scripts : public testing::Test {
   }
   /// Runs the loop until `is_true` returns true.
   void until(const std::function<bool()>& is_true) {
-    while (!is_true()) {
+    wait_until([&] {
+      if (is_true()) return true;
       const net::Timer timer = loop_.timer_at(net::Loop::now() + 1ms, [this] { loop_.stop(); });
       loop_.run();
-    }
+      return is_true();
+    });
   }
 
   std::string directory_ = testing::TempDir() + "ddg-script-XXXXXX";
@@ -177,7 +188,7 @@ TEST_F(Scripts, can_be_read_even_if_they_do_not_support_watch_mode) {
 TEST_F(Scripts, report_an_error_if_their_helper_process_has_died) {
   start("");
   for (const pid_t child : os::children_of(getpid())) kill(child, SIGKILL);
-  loop_.run();
+  run_loop();
   EXPECT_FALSE(read());
   EXPECT_EQ(said_.back(),
             "the elector script failed to read the lease record: the helper process that runs the "

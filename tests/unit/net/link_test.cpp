@@ -1,13 +1,13 @@
 #include "net/link.hpp"
 
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <string>
 
+#include "children.hpp"
 #include "test_network.hpp"
 
 namespace duckduckgoose::net::test {
@@ -251,7 +251,7 @@ TEST(Link, detects_a_killed_peer_immediately) {
   EXPECT_EQ(network.accepted.front().end, LinkEnd::lost);
   EXPECT_LT(Loop::now() - killed, LinkLimits{}.idle_timeout / 2)
       << "expected the peer's death to be detected well before the idle timeout";
-  EXPECT_EQ(waitpid(peer, nullptr, 0), peer);
+  EXPECT_EQ(wait_for_child(peer), peer);
 }
 
 }  // namespace

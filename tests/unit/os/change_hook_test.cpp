@@ -1,7 +1,6 @@
 #include "os/process/change_hook.hpp"
 
 #include <gtest/gtest.h>
-#include <sys/socket.h>
 
 #include <array>
 #include <cstdlib>
@@ -10,6 +9,7 @@
 #include <sstream>
 #include <thread>
 
+#include "children.hpp"
 #include "os/diagnostics.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/processes.hpp"
@@ -59,7 +59,7 @@ class Changes : public testing::Test {
   /// A shell fragment that starts a background process.
   const std::string daemon = "setsid sleep 1000 & echo $! >$F/new; mv $F/new $F/daemon; ";
   [[nodiscard]] pid_t daemon_id() const {
-    while (text_of("daemon").empty()) std::this_thread::sleep_for(1ms);
+    wait_until([this] { return !text_of("daemon").empty(); });
     return std::stoi(text_of("daemon"));
   }
 
@@ -171,7 +171,7 @@ TEST_F(OtherHelpers, kill_a_programs_leftover_processes_before_reporting_its_res
   ASSERT_TRUE(channel) << channel.error();
   ASSERT_TRUE(notify_change(channel->get(), {}));
   std::array<char, 64> report{};
-  ASSERT_GT(recv(channel->get(), report.data(), report.size(), 0), 0);
+  ASSERT_GT(read_from_child(channel->get(), report.data(), report.size()), 0);
   EXPECT_FALSE(find_process(daemon_id()));
 }
 

@@ -11,6 +11,8 @@
 #include <tuple>
 #include <vector>
 
+#include "children.hpp"
+
 namespace duckduckgoose::os {
 namespace {
 
@@ -37,7 +39,7 @@ class Ready {
   [[nodiscard]] int tell() const { return ends_[1]; }
   char wait() const {
     char byte = 0;
-    EXPECT_EQ(read(ends_[0], &byte, 1), 1);
+    EXPECT_EQ(read_from_child(ends_[0], &byte, 1), 1);
     return byte;
   }
 
@@ -47,7 +49,7 @@ class Ready {
 
 int exit_code_of_child(pid_t process) {
   int status = 0;
-  EXPECT_GT(waitpid(process, &status, 0), 0);
+  EXPECT_GT(wait_for_child(process, &status), 0);
   return exit_code_of(status);
 }
 
@@ -67,8 +69,7 @@ class Contained : public testing::TestWithParam<ContainLevel> {
     if (!containment_) return;
     EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
     containment_->remove();
-    while (waitpid(-1, nullptr, 0) > 0) {
-    }
+    reap_children();
   }
 
   std::optional<Containment> containment_;
@@ -128,7 +129,7 @@ TEST_P(Contained, kill_all_spares_the_excluded_process) {
   EXPECT_EQ(waitpid(spared, nullptr, WNOHANG), 0)
       << "expected the excluded process to still be running";
   kill(spared, SIGKILL);
-  waitpid(spared, nullptr, 0);
+  wait_for_child(spared);
 }
 
 // An entrypoint script might start a background process before it execs the keeper.
@@ -147,7 +148,7 @@ TEST_P(Contained, kill_all_spares_children_that_predate_the_containment) {
       << "expected the child that predates the containment to still be running";
   EXPECT_EQ(children_of(getpid()), std::vector{before});
   kill(before, SIGKILL);
-  waitpid(before, nullptr, 0);
+  wait_for_child(before);
 }
 
 TEST_P(Contained, kill_all_succeeds_after_the_cgroup_was_removed) {
@@ -170,7 +171,8 @@ TEST_P(Contained, kill_all_finds_a_process_that_cleared_its_environment) {
   const auto program = containment_->start(
       {.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
   ASSERT_TRUE(program);
-  while (read_pseudo_file("/proc/" + std::to_string(*program) + "/comm") != "sleep\n") usleep(1000);
+  const std::string name = "/proc/" + std::to_string(*program) + "/comm";
+  ASSERT_TRUE(wait_until([&] { return read_pseudo_file(name) == "sleep\n"; }));
   EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
   EXPECT_TRUE(find_process(*program)->has_ended);
 }
@@ -186,7 +188,7 @@ TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) 
   const auto sleeps = [](pid_t it) {
     return read_pseudo_file("/proc/" + std::to_string(it) + "/comm") == "sleep\n";
   };
-  while (std::ranges::none_of(children_of(*first), sleeps)) usleep(1000);
+  ASSERT_TRUE(wait_until([&] { return std::ranges::any_of(children_of(*first), sleeps); }));
   EXPECT_TRUE(chosen->kill(0, getpid()))
       << "expected kill() to find a process to kill in the PID namespace";
   EXPECT_TRUE(chosen->kill_all(0, getpid(), timeout));
@@ -210,7 +212,7 @@ TEST_P(Contained, kill_all_finds_a_process_whose_main_thread_has_exited) {
   ASSERT_TRUE(program);
   ready.wait();
   const std::string stat = "/proc/" + std::to_string(*program) + "/stat";
-  while (read_pseudo_file(stat).find(") Z ") == std::string::npos) usleep(1000);
+  ASSERT_TRUE(wait_until([&] { return read_pseudo_file(stat).contains(") Z "); }));
   EXPECT_FALSE(find_process(*program)->has_ended);
   EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
   EXPECT_TRUE(find_process(*program)->has_ended);
@@ -241,7 +243,7 @@ TEST(Containment, forked_child_detects_that_the_containments_creator_has_died) {
     if (fork() != 0) pause();
     const bool knows_it_lives = chosen.living_chooser() == self;
     ::kill(self, SIGKILL);
-    while (getppid() == self) usleep(1000);
+    wait_until([&] { return getppid() != self; });
     _exit(knows_it_lives && chosen.living_chooser() == 0 ? 0 : 1);
   }
   EXPECT_EQ(exit_code_of_child(chooser), exit_code::signalled + SIGKILL);
@@ -279,8 +281,7 @@ TEST(Containment, kills_all_contained_processes_even_while_its_creator_is_exitin
   }
   EXPECT_EQ(are_dead.wait(), 'y');
   for (const pid_t it : children_of(getpid())) ::kill(it, SIGKILL);
-  while (waitpid(-1, nullptr, 0) > 0) {
-  }
+  reap_children();
 }
 
 TEST(Containment, level_names_round_trip) {
@@ -315,7 +316,7 @@ TEST(Containment, process_that_enters_a_killed_services_cgroup_never_runs) {
       << "expected nothing to kill, because the service's cgroup is still empty";
   const pid_t late = fork();
   if (late == 0) _exit(made->enter() ? 0 : 1);
-  while (made->is_empty()) usleep(1000);
+  wait_until([&] { return !made->is_empty(); });
   EXPECT_TRUE(chosen.kill(getpid(), 0));
   EXPECT_EQ(exit_code_of_child(late), exit_code::signalled + SIGKILL)
       << "expected the process that entered the frozen cgroup to be killed before it could exit";

@@ -2,11 +2,12 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <chrono>
 #include <csignal>
+
+#include "children.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -29,7 +30,7 @@ class Child {
   void end() {
     if (id_ == 0) return;
     kill(id_, SIGKILL);
-    waitpid(id_, nullptr, 0);
+    wait_for_child(id_);
     id_ = 0;
   }
 
@@ -46,7 +47,7 @@ void run_on() {
 
 /// Polls until the process is in this state.
 void wait_for(ProcessInspector& inspector, State state) {
-  while (inspector.sample().value().state != state) usleep(1000);
+  wait_until([&] { return inspector.sample().value().state == state; });
 }
 
 TEST(ProcessInspector, distinguishes_a_sleeping_from_a_stopped_process) {
@@ -65,7 +66,7 @@ TEST(ProcessInspector, measures_the_cpu_time_of_a_running_process) {
   wait_for(inspector, State::ready);
   inspector.set_baseline();
   const Duration before = inspector.sample().value().cpu_time;
-  while (inspector.sample().value().cpu_time < before + 20ms) usleep(1000);
+  ASSERT_TRUE(wait_until([&] { return inspector.sample().value().cpu_time >= before + 20ms; }));
   EXPECT_THAT(inspector.describe(),
               ::testing::StartsWith("it was running or waiting for a CPU (state R"));
   EXPECT_THAT(inspector.describe(), ::testing::Not(::testing::HasSubstr("used 0 ms of CPU time")));

@@ -11,23 +11,15 @@
 #include <iterator>
 #include <optional>
 #include <string>
-#include <thread>
 #include <tuple>
 #include <vector>
 
+#include "children.hpp"
 #include "os/process/containment.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
 namespace {
-
-template <class Condition>
-bool until(const Condition& is_true) {
-  for (int i = 0; i < 50'000 && !is_true(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
-  }
-  return is_true();
-}
 
 TEST(MemoryHolder, closes_inherited_files_blocks_signals_and_exits_after_its_parent) {
   std::array<int, 2> ready{};
@@ -39,12 +31,12 @@ TEST(MemoryHolder, closes_inherited_files_blocks_signals_and_exits_after_its_par
     while (true) pause();
   }
   char byte = 0;
-  ASSERT_EQ(read(ready[0], &byte, 1), 1);
+  ASSERT_EQ(read_from_child(ready[0], &byte, 1), 1);
   const std::vector<pid_t> children = children_of(process);
   ASSERT_EQ(children.size(), 1U);
   const pid_t holder = children.front();
   const std::string directory = "/proc/" + std::to_string(holder) + "/";
-  EXPECT_TRUE(until([&] {
+  EXPECT_TRUE(wait_until([&] {
     const std::filesystem::directory_iterator files{directory + "fd"};
     return std::distance(begin(files), end(files)) == 1;  // to detect the parent's death
   }));
@@ -53,9 +45,9 @@ TEST(MemoryHolder, closes_inherited_files_blocks_signals_and_exits_after_its_par
 
   kill(process, SIGKILL);
   int status = 0;
-  EXPECT_EQ(waitpid(process, &status, 0), process);
+  EXPECT_EQ(wait_for_child(process, &status), process);
   EXPECT_TRUE(WIFSIGNALED(status));
-  EXPECT_TRUE(until([&] {
+  EXPECT_TRUE(wait_until([&] {
     const auto now = find_process(holder);
     return !now || now->has_ended;
   }));
@@ -75,7 +67,7 @@ TEST(MemoryHolder, is_spared_when_the_workload_is_killed) {
     _exit(are_dead && holder && !holder->has_ended ? 0 : 1);
   }
   int status = 0;
-  EXPECT_EQ(waitpid(process, &status, 0), process);
+  EXPECT_EQ(wait_for_child(process, &status), process);
   EXPECT_TRUE(WIFEXITED(status) && WEXITSTATUS(status) == 0);
 }
 

@@ -14,6 +14,8 @@
 #include <thread>
 #include <vector>
 
+#include "children.hpp"
+
 namespace duckduckgoose::os {
 namespace {
 
@@ -25,7 +27,7 @@ std::string own_run_id() { return "earlier-run-test-" + std::to_string(getpid())
 Process dead_process() {
   const pid_t id = fork();
   if (id == 0) _exit(0);
-  EXPECT_EQ(waitpid(id, nullptr, 0), id);
+  EXPECT_EQ(wait_for_child(id), id);
   return {.id = id, .parent = getpid(), .start_ticks = 1, .has_ended = true};
 }
 
@@ -39,7 +41,7 @@ pid_t left_behind(const std::string& run_id, uid_t user = getuid()) {
     execve("/bin/sleep", to_exec_array(words).data(), to_exec_array(variables).data());
     _exit(exit_code::not_found);
   }
-  while (!belongs_to_run(id, run_id)) std::this_thread::sleep_for(1ms);
+  wait_until([&] { return belongs_to_run(id, run_id); });
   return id;
 }
 
@@ -52,15 +54,14 @@ RunMarker note_of(const std::string& run_id) {
 }
 
 std::vector<std::string> killed_by(const OrphanReaper& end) {
-  for (;;) {
-    if (auto killed = end.killed()) return *std::move(killed);
-    std::this_thread::sleep_for(1ms);
-  }
+  std::optional<std::vector<std::string>> killed;
+  wait_until([&] { return (killed = end.killed()).has_value(); });
+  return killed.value_or(std::vector<std::string>{});
 }
 
 int signal_that_ended(pid_t child) {
   int status = 0;
-  EXPECT_EQ(waitpid(child, &status, 0), child);
+  EXPECT_EQ(wait_for_child(child, &status), child);
   return WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 }
 
@@ -95,6 +96,7 @@ TEST(EarlierRun, lists_only_a_limited_number_of_killed_processes) {
   for (const pid_t it : many) EXPECT_EQ(signal_that_ended(it), SIGKILL);
   const std::vector<std::string> killed = killed_by(end);
   EXPECT_LT(killed.size(), many.size());
+  ASSERT_FALSE(killed.empty());
   EXPECT_EQ(killed.back(), "others");
 }
 
@@ -110,7 +112,7 @@ TEST(EarlierRun, is_not_over_while_an_unkillable_process_is_alive) {
     may_not_kill_others();  // affects this thread and the threads that it starts
     end.emplace(note);
   }}.join();
-  while (end->found().empty()) std::this_thread::sleep_for(1ms);
+  ASSERT_TRUE(wait_until([&] { return !end->found().empty(); }));
   // Give the reaper time for more scans than it needs to conclude that nothing is left.
   for (int look = 0; look < 10; ++look) {
     for (const pid_t id : all_processes()) static_cast<void>(belongs_to_run(id, "another"));
@@ -156,17 +158,16 @@ TEST(EarlierRun, marker_does_not_record_a_keeper_that_has_already_died) {
     const auto chosen = Containment::choose(ContainLevel::sweep, own_run_id());
     const pid_t chooser = getpid();
     if (fork() != 0) _exit(0);
-    while (getppid() == chooser) std::this_thread::sleep_for(1ms);
+    wait_until([&] { return getppid() != chooser; });
     const pid_t noted = current_run_marker(*chosen).keeper.id;
     _exit(write(ends[1], &noted, sizeof noted) == sizeof noted ? 0 : 1);
   }
   close(ends[1]);
   pid_t noted = -1;
-  EXPECT_EQ(read(ends[0], &noted, sizeof noted), static_cast<ssize_t>(sizeof noted));
+  EXPECT_EQ(read_from_child(ends[0], &noted, sizeof noted), static_cast<ssize_t>(sizeof noted));
   EXPECT_EQ(noted, 0);
   close(ends[0]);
-  while (waitpid(-1, nullptr, 0) > 0) {
-  }
+  reap_children();
 }
 
 // The old keeper might still be running its last hook, which must finish before the next run's

@@ -5,13 +5,13 @@
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 
 #include "base/ensure.hpp"
+#include "children.hpp"
 #include "os/platform.hpp"
 
 namespace duckduckgoose::os {
@@ -35,7 +35,7 @@ void disable_pidfd() {
   const pid_t child = fork();
   if (child == 0) _exit(0);
   const Descriptor process = open_process(child);
-  ensure(process.is_open() && waitpid(child, nullptr, 0) == child);
+  ensure(process.is_open() && wait_for_child(child) == child);
   _exit(os::has_ended(process) ? 0 : 1);
 }
 

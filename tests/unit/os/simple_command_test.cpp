@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "children.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/shell_advice.hpp"
 
@@ -16,8 +17,7 @@ std::string printed_by_shell(const std::string& arguments) {
   const std::string command = "printf '[%s]' " + arguments;
   const std::unique_ptr<FILE, int (*)(FILE*)> shell{popen(command.c_str(), "r"), pclose};
   std::string text;
-  for (int it = fgetc(shell.get()); it != EOF; it = fgetc(shell.get()))
-    text += static_cast<char>(it);
+  for (char it = 0; read_from_child(fileno(shell.get()), &it, 1) == 1;) text += it;
   return text;
 }
 

@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "children.hpp"
 #include "os/clock.hpp"
 
 // A thread of an earlier test might still be exiting when a test here forks. By default, the thread
@@ -31,7 +32,7 @@ Containment contained(const std::string& name) {
 /// Waits for a child to exit, and returns its exit code as a shell would report it.
 int ended(pid_t child) {
   int status = 0;
-  EXPECT_EQ(waitpid(child, &status, 0), child);
+  EXPECT_EQ(wait_for_child(child, &status), child);
   return exit_code_of(status);
 }
 
@@ -74,7 +75,7 @@ TEST(WatchdogThread, kills_the_processes_on_request_and_reports_when_all_are_dea
   EXPECT_FALSE(watchdog.kill())
       << "expected the first kill() to return without waiting until all processes are dead";
   EXPECT_EQ(ended(child), exit_code::signalled + SIGKILL);
-  while (!watchdog.kill()) usleep(1000);
+  ASSERT_TRUE(wait_until([&] { return watchdog.kill(); }));
   watchdog.arm(now() + 1h);
   EXPECT_TRUE(watchdog.has_killed())
       << "expected has_killed() to stay true after arm(), because only disarm() resets it";
@@ -90,7 +91,7 @@ struct Blocked {
     keeper = fork();
     if (keeper == 0) be_keeper(ends[1]);
     close(ends[1]);
-    EXPECT_EQ(read(ends[0], pids, sizeof pids), static_cast<ssize_t>(sizeof pids));
+    EXPECT_EQ(read_from_child(ends[0], pids, sizeof pids), static_cast<ssize_t>(sizeof pids));
     close(ends[0]);
   }
 
@@ -107,13 +108,13 @@ struct Blocked {
       while (true) pause();
     }
     char mark = 0;
-    EXPECT_EQ(read(armed[0], &mark, 1), 1);
+    EXPECT_EQ(read_from_child(armed[0], &mark, 1), 1);
     // The kernel would kill a direct child with its parent, but not that child's own children.
     const pid_t daemon = containment
                              .start({.argv = {"setsid", "--fork", "sleep", "1000"},
                                      .environment = environment_with({})})
                              .value();
-    waitpid(daemon, nullptr, 0);
+    wait_for_child(daemon);
     for (const pid_t it : children_of(getpid())) {
       if (it != pids[0]) pids[1] = it;
     }
