@@ -9,13 +9,13 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <cstdlib>
 #include <filesystem>
 #include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "children.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/processes.hpp"
@@ -30,8 +30,11 @@ using ::testing::HasSubstr;
 
 /// The shell inherits this thread's network namespace.
 void shell(const std::string& script) {
-  ASSERT_EQ(std::system(script.c_str()), 0)
-      << script;  // NOLINT(concurrency-mt-unsafe,cert-env33-c)
+  const pid_t child = fork();
+  if (child == 0) _exit(execlp("sh", "sh", "-c", script.c_str(), nullptr));
+  int status = -1;
+  wait_for_child(child, &status);
+  ASSERT_EQ(status, 0) << script;
 }
 
 /// A probe for 64 IPv6 addresses and two IPv4 addresses on `eth0`, and a neighbour that has the
