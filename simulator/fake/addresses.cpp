@@ -111,6 +111,9 @@ fake::MachineIndex this_machine() { return World::the().machine_of(World::the().
 
 }  // namespace
 
+/// The query never fails, and the functions below do not use its result.
+const AddressCache::Listing& AddressCache::read(int family) const { return by_family_[family]; }
+
 std::expected<void, std::string> renew_address(const VirtualAddress& address,
                                                std::chrono::seconds lifetime,
                                                const AddressCache& /*cache*/) {
