@@ -116,11 +116,12 @@ class NetworkManager(neighbours.AddressTest):
         self.addCleanup(server.kill)
         return server
 
-    def start_service(self, vips: str, *command: str) -> None:
+    def start_service(self, vips: str, *command: str, health: str = "true") -> None:
         """Starts the service on a, with b as its spare."""
         self.cluster.bootstrap()
         harness.until("the cluster is complete", self.cluster.is_whole)
-        words = "run", "--name", "web", "--vip", vips, "--", *(command or ("sleep", "1000"))
+        words = ("run", "--name", "web", "--vip", vips, "--health", health, "--health-retries", "1",
+                 "--", *(command or ("sleep", "1000")))
         self.runners = {}
         for host in self.a, self.b:
             self.runners[host] = start_runner(self.folder, host, words)
@@ -168,7 +169,8 @@ class NetworkManager(neighbours.AddressTest):
 
     def test_service_stays_in_place_while_the_switch_reboots(self) -> None:
         self.add_profiles()
-        self.start_service(f"{FOUR}@side,{SIX}@side,10.9.0.51/24@side,fd09::51/64@side")
+        self.start_service(f"{FOUR}@side,{SIX}@side,10.9.0.51/24@side,fd09::51/64@side",
+                           health=f"tcp://{FOUR}:{neighbours.PORT}")
         token = self.service()["token"]
         self.reboot_switch()
         self.assert_recovers(FOUR, SIX, "10.9.0.51", "fd09::51")

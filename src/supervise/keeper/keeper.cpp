@@ -257,7 +257,10 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
     // exited yet.
     const bool was_killed = exit_code == exit_code::signalled + SIGKILL;
     const bool left_orphans = workload_processes_->kill_group(node_) && !was_killed;
-    return host_.notify(ProgramExited{kind, exit_code, left_orphans});
+    ProgramExited exit{kind, exit_code, left_orphans};
+    exit.was_unplugged =
+        exit_code != 0 && last_beat_ && last_beat_->is_runner && vip_holder_->is_unplugged();
+    return host_.notify(exit);
   }
   // The node must learn of the command's exit, so don't let a hook's exit overwrite that report.
   if (pending_exit_ && pending_exit_->kind == ProgramKind::command) return;

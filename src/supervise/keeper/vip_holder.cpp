@@ -67,6 +67,15 @@ std::expected<void, std::string> VipHolder::maintain(const Beat& beat) {
   return {};
 }
 
+bool VipHolder::is_unplugged() const {
+  const os::AddressCache cache;
+  for (std::size_t i = 0; i < addresses_.size(); ++i) {
+    if (!links_[i].was_down_recently(host_.now()) || os::has_address(addresses_[i], cache))
+      return false;
+  }
+  return !addresses_.empty();
+}
+
 /// The rules are installed while the node is still a duck, so that they do not delay a failover.
 void VipHolder::set_guards(Duration promise) {
   guards_promise_ = promise;

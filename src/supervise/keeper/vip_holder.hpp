@@ -31,6 +31,9 @@ class VipHolder {
   /// True if this machine has the addresses, except for any that a VipLink is withholding.
   [[nodiscard]] bool has_addresses() const { return held_since_.has_value(); }
 
+  /// True if all addresses are missing from links that are down, or were down a moment ago.
+  [[nodiscard]] bool is_unplugged() const;
+
   /// Adds or renews the addresses if acquire() was called and enough of the lease remains, and
   /// removes them if they are not wanted. `beat` is the node's last sign of life, which carries its
   /// lease. If the kernel rejects an address, all addresses are given up, and the error says why.

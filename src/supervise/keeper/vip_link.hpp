@@ -29,14 +29,13 @@ class VipLink {
 
   /// Looks at the link. Returns true if it has come up since the last look.
   [[nodiscard]] bool poll(const os::VirtualAddress& address, Instant now);
+  [[nodiscard]] bool was_down_recently(Instant now) const {
+    return down_at_ && now < *down_at_ + reaction_time;
+  }
 
  private:
   /// How long a network manager gets to begin configuring a link that was last seen down.
   static constexpr Duration reaction_time = std::chrono::seconds{3};
-
-  [[nodiscard]] bool was_down_recently(Instant now) const {
-    return down_at_ && now < *down_at_ + reaction_time;
-  }
 
   bool is_down_ = false;            ///< The link was down at the last poll().
   std::optional<Instant> down_at_;  ///< When the link was last seen down. None: never.

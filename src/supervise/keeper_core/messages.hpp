@@ -107,6 +107,8 @@ struct ProgramExited {
   Instant at{};                ///< When the program and all its descendants were dead.
   bool was_cancelled = false;  ///< An operator sent SIGINT to the foreground command.
   bool is_draining = false;    ///< Some descendants are still running, so LeftoversEnded follows.
+  /// A service's health check ran while a dead link left this machine without its virtual IPs.
+  bool was_unplugged = false;
 };
 /// The tenure is over and the command is being stopped, either at the node's request or on the
 /// keeper's own initiative.

@@ -51,7 +51,10 @@ void HealthCheck::on_dead(Step& step) {
   if (std::exchange(is_stuck_, false)) step.out.status_changed = true;
 }
 
-void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
+/// A check that connects to the virtual IP fails while a dead link withholds the address. The goose
+/// moves the service if a spare's link works, and any other move would achieve nothing.
+void HealthCheck::on_exit(Step& step, const keeper::ProgramExited& exit, RestartPolicy& policy) {
+  const int exit_code = exit.exit_code;
   on_dead(step);
   if (state_.is(State::off)) return;
   const Instant now = step.in.now;
@@ -63,7 +66,7 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   const bool ok = how.empty();
   step.wake_at(Timer::health, schedule_.on_attempt_end(now, ok));
   failed_at_ = ok ? std::nullopt : std::optional{now};
-  const bool counts = ok || !schedule_.is_extra();
+  const bool counts = ok || (!schedule_.is_extra() && !exit.was_unplugged);
   if (counts && policy.on_check_result(now, ok)) step.out.offer = GiveUpCause::unhealthy;
   if (ok) {
     step.resolved_cause = GiveUpCause::unhealthy;

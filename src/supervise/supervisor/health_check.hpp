@@ -35,7 +35,7 @@ class HealthCheck {
   void on_timer(Step& step);
   /// Handles the response to Request::start_check. `ok` is true if the request reached the keeper.
   void on_start(Step& step, bool ok) { step.set(state_, ok ? State::running : State::waiting); }
-  void on_exit(Step& step, int exit_code, RestartPolicy& policy);
+  void on_exit(Step& step, const keeper::ProgramExited& exit, RestartPolicy& policy);
   /// Records that the check's process is dead. The keeper does not report the exit of a check that
   /// it kills along with the other programs.
   void on_dead(Step& step);

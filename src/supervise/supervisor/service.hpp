@@ -92,7 +92,9 @@ class Service {
   void on_command_exit(Step& step, const keeper::ProgramExited& exit);
   void on_warm_command_lost(Step& step, int exit_code);
   void on_health_timer(Step& step) { health_.on_timer(step); }
-  void on_check_exit(Step& step, int exit_code) { health_.on_exit(step, exit_code, policy_); }
+  void on_check_exit(Step& step, const keeper::ProgramExited& exit) {
+    health_.on_exit(step, exit, policy_);
+  }
   void on_check_dead(Step& step) { health_.on_dead(step); }
 
   [[nodiscard]] State state() const { return state_.get(); }

@@ -252,7 +252,7 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   if (exit.kind != health) set_unkillable(step, false);
   if (exit.left_orphans) warn_of_leftovers(step, exit.kind);
   if (exit.kind == on_goose) service_.on_hook_exit(step, exit.exit_code);
-  if (exit.kind == health) service_.on_check_exit(step, exit.exit_code);
+  if (exit.kind == health) service_.on_check_exit(step, exit);
   if (exit.kind == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
   if (exit.kind != command || !service_.is_command_running()) return;
   if (fallback_.may_command_be_alive()) warn_if_outlived(step, exit.at);

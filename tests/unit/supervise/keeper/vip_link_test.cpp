@@ -31,6 +31,11 @@ struct ManagedLink : AddressesOfKeeper {
     for (const Duration end = at + time; at < end; at += 100ms) maintain(*holder, at);
   }
   [[nodiscard]] bool is_set() const { return world.addresses.is_set(0, "10.0.0.5"); }
+  [[nodiscard]] bool is_unplugged() {
+    bool result = false;
+    world.call(keeper, [&] { result = holder->is_unplugged(); });
+    return result;
+  }
   /// Begins a turn on a working link, which then loses its carrier and its addresses.
   void begin_turn_and_lose_link() {
     begin_turn();
@@ -94,6 +99,24 @@ TEST_F(ManagedLink, is_left_alone_while_its_addresses_are_being_removed_one_by_o
   world.addresses.remove(0, "10.0.0.5");
   run_for(5s);
   EXPECT_FALSE(is_set());
+}
+
+TEST_F(ManagedLink, counts_as_unplugged_only_while_it_is_down_and_the_address_is_missing) {
+  begin_turn();
+  lose_carrier();
+  run_for(2s);
+  EXPECT_FALSE(is_unplugged());
+  flush();
+  EXPECT_TRUE(is_unplugged());
+  regain_carrier();
+  run_for(5s);
+  EXPECT_FALSE(is_set() || is_unplugged());
+}
+
+TEST_F(ManagedLink, does_not_count_as_unplugged_while_another_address_remains) {
+  settings.addresses.push_back({.text = "10.0.0.6", .interface = "eth1", .is_guarded = true});
+  begin_turn_and_lose_link();
+  EXPECT_FALSE(is_unplugged());
 }
 
 TEST_F(ManagedLink, delays_a_turn_until_it_is_configured) {

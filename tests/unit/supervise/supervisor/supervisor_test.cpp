@@ -192,6 +192,18 @@ TEST_F(Checked, health_check_backs_off_to_the_interval_if_it_never_passes) {
   EXPECT_EQ(gap, 2s);
 }
 
+TEST_F(Checked, failures_do_not_count_while_a_dead_link_withholds_the_virtual_ips) {
+  begin(2s, 1);
+  check_exits(0);
+  for (const bool was_unplugged : {true, true, false}) {
+    const Effects effects = step(
+        ProgramExited{.kind = ProgramKind::health, .exit_code = 1, .was_unplugged = was_unplugged});
+    EXPECT_EQ(effects.offer.has_value(), !was_unplugged);
+    in.now += 2s;
+    step(Timer::health);
+  }
+}
+
 TEST_F(Checked, extra_health_checks_at_startup_are_neither_counted_nor_logged) {
   const Instant began = in.now;
   begin(5s, 4);
