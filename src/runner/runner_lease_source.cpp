@@ -39,6 +39,7 @@ bool RunnerLeaseSource::await_release() {
 void RunnerLeaseSource::perform(const Turn::Effects& effects) {
   for (const Transition& it : effects.transitions) log_.transition(it);
   log_.violations(effects.violations);
+  shortest_promise_ = has_lease() ? shortest_promise() : Duration::max();
   turn_timer_.cancel();
   if (const auto at = turn_.deadline()) {
     turn_timer_ = loop_.timer_at(std::max(*at, net::Loop::now()),

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -39,6 +40,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
 
   [[nodiscard]] const Turn& turn() const { return turn_; }
   [[nodiscard]] bool has_lease() const { return turn_.has_lease(); }
+  /// The shortest promise of the current turn. The keeper never lengthens a turn's grace period.
+  [[nodiscard]] Duration shortest_promise() const { return std::min(shortest_promise_, promise()); }
   // See Turn.
   void stop(ReleaseReason why) { perform(turn_.stop(net::Loop::now(), why)); }
   void permit_start(Token token) { perform(turn_.permit(token)); }
@@ -126,6 +129,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
 
  private:
   keeper::TakeAddresses vip_takeover_;
+  Duration shortest_promise_ = Duration::max();
   OnOfferResult on_answer_;  ///< The callback for the latest offer.
   net::Timer turn_timer_;    ///< Fires at Turn::deadline().
 };

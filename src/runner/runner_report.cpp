@@ -154,10 +154,16 @@ std::string grace_warning(const RunnerFacts& facts) {
   const supervise::WorkloadSettings& workload = *facts.settings.workload;
   const bool has_store = facts.settings.external_store.has_value();
   if (!workload.grace || (!has_store && !facts.lease_source.has_lease())) return {};
-  const Duration limit = workload.grace_for(facts.lease_source.promise());
+  const Duration limit = workload.grace_for(facts.lease_source.shortest_promise());
   // A program that uses the library must stop working when its lease expires, despite any delay.
   const Duration extra = facts.settings.uses_library ? Duration{0} : workload.safe_takeover_delay();
   if (*workload.grace <= limit + extra) return {};
+  if (*workload.grace <= workload.grace_for(facts.lease_source.promise()) + extra) {
+    return fmt::format(
+        "DUCK_GRACE (--grace) is {}, but the grace period stays limited to {} until the service is "
+        "handed over or its runner is restarted",
+        to_text(*workload.grace), to_text(limit));
+  }
   std::string advice = "; to give the service more time to stop, set DUCK_TAKEOVER_DELAY";
   if (has_store) {
     advice = "; to give the service more time to stop, raise DUCK_LEASE";

@@ -42,17 +42,23 @@ TEST(Grace, is_not_reported_if_it_fits) {
   EXPECT_EQ(grace_warnings(it), 0U) << it.log;
 }
 
-TEST(Grace, note_follows_the_election_timeout) {
+// The keeper shortens the grace period immediately, but lengthens it only for the next turn.
+TEST(Grace, note_appears_with_a_shorter_election_timeout_and_stays_until_the_next_turn) {
   Machine it{[](auto& workload) { workload.grace = 1s; }};
   it.give(7);
   it.until_runs();
-  for (const std::size_t round : {1U, 2U}) {
-    it.told.promise = 1s;
-    it.until([&] { return !it.report.notes.empty(); });
-    EXPECT_EQ(grace_warnings(it), round);
-    it.told.promise = 2s;
-    it.until([&] { return it.report.notes.empty(); });
-  }
+  it.told.promise = 1s;
+  it.until([&] { return !it.report.notes.empty(); });
+  EXPECT_EQ(grace_warnings(it), 1U);
+  it.told.promise = 2s;
+  it.run_for(5s);
+  EXPECT_THAT(it.report.notes, ElementsAre(HasSubstr("stays limited to 500ms until")));
+  it.revoke();
+  it.until([&] { return it.report.notes.empty(); });
+  it.give(8);
+  it.until_runs();
+  it.run_for(5s);
+  EXPECT_THAT(it.report.notes, IsEmpty());
 }
 
 TEST(Grace, is_reported_with_a_takeover_delay_only_if_that_is_too_short) {
