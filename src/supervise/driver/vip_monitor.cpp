@@ -136,7 +136,7 @@ void VipMonitor::apply(const KernelReport& report) {
   const std::string link_down = why_link_is_down(report);
   const bool is_new_state = update_carrier_state(!link_down.empty());
   const bool is_other_link = std::exchange(link_down_warning_, link_down) != link_down;
-  if (is_other_link) log_links();
+  if (is_other_link) log_links(report);
   const bool has_note =
       !is_here && link_down.empty() && !has_hook() && !report.without_network.empty();
   const std::string note =
@@ -168,11 +168,14 @@ std::string VipMonitor::why_link_is_down(const KernelReport& report) const {
 }
 
 /// These messages are throttled, because a link with a loose cable can flap all day.
-void VipMonitor::log_links() {
+void VipMonitor::log_links(const KernelReport& report) {
   const bool is_up = link_down_warning_.empty();
+  const char* const advice = report.link_down.empty()
+                                 ? "; check the interface's configuration and its DHCP server"
+                                 : "; check the interface, its cable and its switch port";
   log_.repeat(is_up ? LogLevel::info : LogLevel::warn, "address", "address link",
               is_up ? "the link for " + settings_.addresses_text() + " is up again"
-                    : link_down_warning_ + "; check the interface, its cable and its switch port",
+                    : link_down_warning_ + advice,
               net::Loop::now());
 }
 

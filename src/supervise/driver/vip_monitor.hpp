@@ -58,7 +58,7 @@ class VipMonitor {
   [[nodiscard]] std::string why_link_is_down(const KernelReport& report) const;
   /// True if there is an on-goose hook, which might configure the interfaces.
   [[nodiscard]] bool has_hook() const { return !settings_.programs.on_goose.empty(); }
-  void log_links();
+  void log_links(const KernelReport& report);
   [[nodiscard]] bool update_carrier_state(bool is_link_down);
 
   net::Loop& loop_;
