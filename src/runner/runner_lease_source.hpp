@@ -76,6 +76,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] const Standing& standing() const { return standing_; }
   /// Why this runner currently cannot acquire or renew a lease, as a sentence. Empty: it can.
   [[nodiscard]] virtual std::string trouble() const = 0;
+  /// The machine that has the lease, as far as this runner knows. Empty: none is known.
+  [[nodiscard]] virtual std::string holder() const { return {}; }
   /// Describes a runner that is waiting normally.
   [[nodiscard]] virtual std::string waiting_text() const {
     return "waiting as a spare for " + settings_.name;

@@ -144,6 +144,14 @@ std::string StoreLeaseSource::trouble() const {
          (is_script ? "; test the script with `duckduckgoose try-elector " + location + "`" : "");
 }
 
+/// The record can name this machine before its turn has begun, and after the turn has ended.
+std::string StoreLeaseSource::holder() const {
+  if (has_lease()) return elector::sanitised(store_settings_.machine);
+  if (!has_response_ || !elector_->last_read()->record || elector_->may_hold(net::Loop::now()))
+    return {};
+  return std::string{elector::machine_of(elector_->last_read()->record->holder)};
+}
+
 /// The very first start is delayed by one `ttl`. The text explains this, so that the delay does
 /// not confuse users.
 std::string StoreLeaseSource::waiting_text() const {

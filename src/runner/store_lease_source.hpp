@@ -26,6 +26,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] bool is_release_confirmed() const override;
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
+  [[nodiscard]] std::string holder() const override;
   [[nodiscard]] std::string waiting_text() const override;
   void set_failures(bool is_failing, Instant failed_until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
