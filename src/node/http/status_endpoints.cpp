@@ -1,10 +1,10 @@
 #include "node/http/status_endpoints.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "net/address.hpp"
+#include "net/hold_request.hpp"
 #include "node/context/preflight.hpp"
 #include "os/platform.hpp"
 #include "os/usage.hpp"
@@ -13,20 +13,6 @@
 namespace duckduckgoose::node {
 
 namespace {
-
-using namespace std::chrono_literals;
-
-/// Parses the `hold` query parameter of a GET, in milliseconds. None: it is absent, or the method
-/// is HEAD or OPTIONS. Those methods must have no side effects, and are allowed without the secret.
-std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& request) {
-  const auto hold = net::query_value(request.target, "hold");
-  if (!hold || request.method != net::Method::get) return std::nullopt;
-  std::uint64_t wanted_ms = 0;
-  const auto [end, error] = std::from_chars(hold->begin(), hold->end(), wanted_ms);
-  if (error == std::errc{} && end == hold->end()) return wanted_ms;
-  return std::unexpected{bad_request("Invalid hold \"" + std::string{*hold} +
-                                     "\": expected a whole number of milliseconds.")};
-}
 
 /// A duck reports no hold, even if it granted one and then stalled until its lease expired.
 std::optional<std::uint64_t> hold_to_report(wire::Mode mode, std::optional<std::uint64_t> granted) {
@@ -135,8 +121,8 @@ void StatusEndpoints::status(const net::Request& request, net::Responder respond
     };
     return forwarder_.run({"GET", std::string{confirm_target}}, std::move(on_result));
   }
-  const auto wanted = hold_in(request);
-  if (!wanted) return responder.answer(response_of(wanted.error()));
+  const auto wanted = net::hold_in(request);
+  if (!wanted) return responder.answer(response_of(bad_request(wanted.error())));
   const auto held_for_ms = *wanted ? std::optional{grant_hold(name, **wanted)} : std::nullopt;
   if (!name.empty()) return status_of_name(name, held_for_ms, std::move(responder));
   const bool with_diagnostics = net::query_value(request.target, "figures").has_value();
@@ -186,18 +172,11 @@ net::Response StatusEndpoints::holder_response(const wire::NameStatus& status) c
   return answer;
 }
 
-/// Requests a hold on the name, or on the leadership if `name` is empty: a period in which there
-/// can be no other goose. Returns how long the client can rely on it. The client measures that time
-/// on its own clock, starting before it sent the request. The client's clock might run slower than
-/// this node's, so the reported time is shorter than the actual hold (docs/safety.md).
+/// Requests a hold on the name, or on the leadership if `name` is empty.
 std::uint64_t StatusEndpoints::grant_hold(const std::string& name, std::uint64_t wanted_ms) {
-  const Duration wanted = 1ms * std::min<std::uint64_t>(wanted_ms, promise_max / 1ms);
-  if (wanted == Duration{0}) return 0;
-  const Instant asked = net::Loop::now();
-  const Duration to_give = wanted * 101 / 99 + 1ms;
-  const auto until = name.empty() ? engine_.hold(to_give) : local_.hold(name, to_give);
-  const Duration given = until.value_or(asked) - asked;
-  return static_cast<std::uint64_t>(std::clamp(given * 99 / 101, Duration{0}, wanted) / 1ms);
+  return net::grant_hold(wanted_ms, [&](Duration time) {
+    return name.empty() ? engine_.hold(time) : local_.hold(name, time);
+  });
 }
 
 /// A status that includes a hold or figures, which the cached status lacks.
