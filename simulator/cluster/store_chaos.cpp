@@ -33,11 +33,13 @@ StoreChaos::StoreChaos(std::uint64_t seed)
     : prng_{seed * 0x9e3779b97f4a7c15U + 1},
       wait_{waits.at(prng_.below(waits.size()))},
       request_time_{seed % 2 == 0 ? elector::script_timeout(wait_) : elector::api_timeout(wait_)},
+      has_sidecars_{seed % 3 == 0 && seed % 9 != 0},
       store_{cluster_.world, Prng{prng_.next()}},
       cluster_{prng_.next()} {
   cluster_.on_program = [this](const fake::Program& program) { see(program); };
   cluster_.world.programs.behaviour = [this](const fake::Program&) { return behaviour(); };
   store_.on_change = [this](const std::string& text) { cluster_.tell("record " + text); };
+  if (seed % 3 == 0) clients_.emplace(cluster_.world, Prng{seed}, wait_);
   const std::uint64_t many = 2 + prng_.below(machines_max - 1);
   for (std::size_t place = 0; place < many; ++place) add_runner(place);
 }
@@ -59,6 +61,14 @@ void StoreChaos::add_runner(std::size_t place) {
             return store_.open(loop, request_time_);
           },
       .release_address = SimKeeper::mailbox};
+  if (clients_) {
+    runner.settings.external_store->probe_port = StoreClients::port;
+    clients_->start(machine);
+  }
+  if (has_sidecars_) {
+    runner.settings.workload->programs.command.clear();
+    runner.settings.workload->programs.on_goose = "report-turn";
+  }
   runners_.push_back(&runner);
 }
 
@@ -96,6 +106,7 @@ void StoreChaos::act() {
 /// Half of the faults hit the machine that is running the command.
 std::size_t StoreChaos::holder_or_any() {
   if (prng_.below(2) == 0 && !commands_.empty()) return commands_.begin()->second;
+  if (has_sidecars_ && prng_.below(2) == 0) return last_machine_;
   return prng_.below(runners_.size());
 }
 
@@ -185,7 +196,7 @@ void StoreChaos::clear_sky(ChaosResult& result) {
   const Instant began = cluster_.world.now();
   const auto is_there = [this] {
     start_all();
-    return is_over() || !commands_.empty();
+    return is_over() || working_count() > 0;
   };
   if (!cluster_.run_until(is_there, holder_after(wait_))) {
     return violate("a holder after the faults",
@@ -205,9 +216,9 @@ void StoreChaos::expect_peace() {
   if (cluster_.run_until(is_wrong, 3 * wait_)) return;
   const std::size_t turns = turns_;
   cluster_.run_for(3 * wait_);
-  if (turns_ != turns || commands_.size() != 1) {
+  if (turns_ != turns || working_count() != 1) {
     violate("peace", std::to_string(turns_ - turns) + " turns have begun, and " +
-                         std::to_string(commands_.size()) + " commands run");
+                         std::to_string(working_count()) + " machines are working");
   }
 }
 
@@ -220,7 +231,7 @@ void StoreChaos::expect_patience() {
   cluster_.run_for(wait_ == elector::lease_ttl_min ? wait_ * 2 / 5 : wait_ / 2);
   store_.come_back();
   cluster_.run_for(2 * wait_);
-  if (turns_ != turns || commands_.size() != 1) violate("patience", "the command has ended");
+  if (turns_ != turns || working_count() != 1) violate("patience", "the command has ended");
 }
 
 void StoreChaos::expect_nothing_left() {
@@ -238,7 +249,10 @@ void StoreChaos::expect_nothing_left() {
   if (!commands_.empty() || !is_free) violate("nothing left", "the record is " + store_.text());
 }
 
+/// A sidecar's hook sometimes fails, which makes its runner hand over as a failed check would.
 fake::Behaviour StoreChaos::behaviour() {
+  if (has_sidecars_)
+    return {.runs_for = Duration{0}, .exit_code = !is_calm_ && prng_.below(4) == 0 ? 1 : 0};
   fake::Behaviour command{.stops_after = prng_.up_to(milliseconds{500})};
   if (is_calm_) return command;
   if (prng_.below(2) == 0) command.stops_after.reset();
@@ -259,6 +273,8 @@ void StoreChaos::see(const fake::Program& program) {
     violate("one holder", what + " starts, and the command still runs on " +
                               name_of_place(commands_.begin()->second));
   }
+  if (const auto rival = clients_ ? clients_->rival_of(program.machine) : std::nullopt)
+    violate("hold", what + " starts during the hold of " + name_of_place(*rival));
   const bool is_new = token != last_token_;
   if (token < last_token_ || (!is_new && program.run_id != last_run_)) {
     violate("growing tokens", what + " has an old token");
@@ -266,6 +282,7 @@ void StoreChaos::see(const fake::Program& program) {
   if (is_new) ++turns_;
   last_token_ = token;
   last_run_ = program.run_id;
+  last_machine_ = program.machine;
   commands_[program.id] = program.machine;
 }
 

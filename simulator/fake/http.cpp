@@ -88,7 +88,8 @@ void arrive(const std::shared_ptr<Asked>& asked) {
                      .target = question.target,
                      .body = question.body,
                      .remote = World::the().machine(question.from).address + ":50000",
-                     .from_loopback = question.from == question.to},
+                     .from_loopback = question.from == question.to,
+                     .on_loopback = question.from == question.to},
                     net::Responder{session, 1});
   });
 }

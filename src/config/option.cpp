@@ -212,8 +212,9 @@ constexpr auto table = std::to_array<OptionSpec>({
      "With --elector, the other machines wait this long for an unresponsive machine. Use the same "
      "value on all machines.", "60s"},
     {Opt::probe_port, "--probe-port", "DUCK_PROBE_PORT", "PORT", {Scope::run, HelpGroup::store},
-     "Port for /healthz, /readyz and /metrics",
-     "Requires --elector. The endpoints are served on all addresses."},
+     "Port for probes, metrics and holds",
+     "Requires --elector. /healthz, /readyz, /metrics, /names/NAME/status and /names/NAME/goose "
+     "are served on all addresses. Holds are granted only over loopback."},
     {Opt::kubernetes_service, "--kubernetes-service", "DUCK_KUBERNETES_SERVICE", "NAME:PORT,...",
      {Scope::run, HelpGroup::store},
      "Kubernetes Service for the active pod",

@@ -88,8 +88,10 @@ std::optional<LeaseElector::Write> LeaseElector::next_write(Instant now, Token w
     return Write{.record = {.token = highest_token_, .ttl = settings_.ttl}};
   }
   if (until_) return must_renew(now) ? std::optional{renewal()} : std::nullopt;
-  if (is_own_record() && (must_release_ || !wants_lease_))
+  if (is_own_record() && (must_release_ || !wants_lease_)) {
+    if (now < held_until_) return std::nullopt;
     return Write{.record = released_record()};
+  }
   if (!wants_lease_) return std::nullopt;
   if (may_acquire(now)) return acquisition(wall_clock);
   const LeaseRecord& record = *last_read_->record;
@@ -149,6 +151,7 @@ LeaseRecord LeaseElector::released_record() const {
 
 Instant LeaseElector::next_read_at(Instant now, bool is_watched) const {
   const Instant soon = now + write_interval(settings_.ttl);
+  if (!until_ && now < held_until_) return std::min(soon, held_until_);
   const Instant later = (until_ ? written_at() : now) + settings_.ttl / writes_in_wait;
   if (pending_write_ || !last_read_ || !last_read_->record || !sought_successor_.empty())
     return soon;
@@ -166,6 +169,10 @@ bool LeaseElector::has_successor() const {
 bool LeaseElector::may_hold(Instant now) const {
   if (!last_read_ || until_ || (is_record_current() && is_own_record())) return true;
   return pending_write_ && now - pending_write_->sent_at < write_interval(settings_.ttl);
+}
+
+bool LeaseElector::is_held_by_previous_runner() const {
+  return last_read_ && is_own_record() && last_read_->record->holder != settings_.own_name;
 }
 
 bool LeaseElector::is_own_record() const {

@@ -28,6 +28,10 @@ inline constexpr Duration lease_ttl_max = std::chrono::minutes{10};
 /// The timeout for a Kubernetes request. A slow response is still valid, because rule E2 measures
 /// from the send time. Enough of the lease remains to retry on a new connection.
 [[nodiscard]] constexpr Duration api_timeout(Duration ttl) { return ttl / 5; }
+/// The longest hold (rule E9), given the lease duration `ttl`. A stop can take this much longer.
+[[nodiscard]] constexpr Duration hold_max(Duration ttl) {
+  return std::min<Duration>(ttl / 4, std::chrono::seconds{5});
+}
 /// How long a released record is reserved for the holder's chosen successor
 /// (LeaseRecord::successor).
 inline constexpr Duration successor_timeout = std::chrono::seconds{5};
@@ -57,6 +61,8 @@ inline constexpr Duration successor_timeout = std::chrono::seconds{5};
 ///   holder then stops its command and releases the record to the heir.
 /// - E8: A holder ends its turn immediately if it reads that another machine has, or has since had,
 ///   a turn. Only a manual edit or another elector can cause this.
+/// - E9: The record is not released during a hold, even if the turn has ended. A hold never
+///   outlasts the lease under which it was granted, so no other machine's turn begins during it.
 ///
 /// How a runner uses it, with one request at a time:
 ///
@@ -99,6 +105,10 @@ class LeaseElector {
   /// `reason_stop_failed`.
   void end_turn(std::string_view end_reason);
 
+  /// Delays any release of the record until this time.
+  void hold_until(Instant until) { held_until_ = std::max(held_until_, until); }
+  [[nodiscard]] Instant held_until() const { return held_until_; }
+
   /// Processes the result of a read. `now` is when the response arrived.
   void on_read(Instant now, const ReadResult& read_result);
 
@@ -127,6 +137,8 @@ class LeaseElector {
   /// True if the record names this machine as its holder, or might once an in-flight write is
   /// applied. Also true before the first read.
   [[nodiscard]] bool may_hold(Instant now) const;
+  /// True if the record names this machine's previous runner as its holder.
+  [[nodiscard]] bool is_held_by_previous_runner() const;
   /// The result of the last successful read. None: no read has succeeded yet.
   [[nodiscard]] const std::optional<ReadResult>& last_read() const { return last_read_; }
 
@@ -134,7 +146,8 @@ class LeaseElector {
   [[nodiscard]] auto state() const {
     return std::tie(settings_.own_name, settings_.previous_name, wants_lease_, sought_successor_,
                     handover_nonce_, must_release_, end_reason_, last_read_, version_since_,
-                    highest_token_, pending_write_, until_, turn_record_, took_over_expired_);
+                    highest_token_, pending_write_, until_, turn_record_, took_over_expired_,
+                    held_until_);
   }
 
   /// This machine's last write. It is kept until a read confirms it or shows that another write
@@ -181,6 +194,7 @@ class LeaseElector {
   /// The record that this machine wrote when it last acquired the lease.
   LeaseRecord turn_record_;
   bool took_over_expired_ = false;
+  Instant held_until_;  ///< The end of the latest hold.
 };
 
 }  // namespace duckduckgoose::elector

@@ -38,6 +38,7 @@ struct Request {
   std::string body;            ///< At most ServerLimits::body_bytes_max bytes.
   std::string remote;          ///< The caller's IP address and port.
   bool from_loopback = false;  ///< The caller has a loopback address.
+  bool on_loopback = false;    ///< The caller has connected to a loopback address.
   trust::Caller caller{};      ///< The identity that the caller's certificate proves.
   bool accepts_openmetrics = false;  ///< The caller accepts metrics in the OpenMetrics format.
   bool accepts_html = false;         ///< The caller is a browser that wants a page.

@@ -273,6 +273,7 @@ void Session::dispatch() {
                   .body = std::move(parser_.body()),
                   .remote = remote_,
                   .from_loopback = from_loopback_,
+                  .on_loopback = on_loopback_,
                   .caller = stream_->caller(),
                   .accepts_openmetrics = head.accepts_openmetrics,
                   .accepts_html = head.accepts_html};

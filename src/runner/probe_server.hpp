@@ -8,6 +8,8 @@
 
 #include "names/runner_protocol.hpp"
 #include "net/server.hpp"
+#include "runner/runner_lease_source.hpp"
+#include "wire/store_status.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -27,13 +29,14 @@ struct ProbeState {
   std::uint64_t failures = 0;      ///< How many times the command has exited with an error.
 };
 
-/// The read-only HTTP server for --probe-port. It serves /healthz, /readyz and /metrics on all
-/// addresses.
+/// The HTTP server for --probe-port. It serves /healthz, /readyz, /metrics, /names/NAME/status and
+/// /names/NAME/goose on all addresses, and grants holds over loopback.
 class ProbeServer {
  public:
-  /// `name` is the name of the service. `state` is called for each request.
-  ProbeServer(std::string name, std::function<ProbeState()> state)
-      : name_{std::move(name)}, get_state_{std::move(state)} {}
+  /// `name` is the name of the service. `lease_source` must outlive this object. `state` is called
+  /// for each request.
+  ProbeServer(std::string name, RunnerLeaseSource& lease_source, std::function<ProbeState()> state)
+      : name_{std::move(name)}, lease_source_{lease_source}, get_state_{std::move(state)} {}
   ProbeServer(const ProbeServer&) = delete;
   ProbeServer& operator=(const ProbeServer&) = delete;
 
@@ -41,9 +44,14 @@ class ProbeServer {
 
  private:
   [[nodiscard]] net::Response response_for(const net::Request& request) const;
+  [[nodiscard]] net::Response status_response(const net::Request& request) const;
+  [[nodiscard]] net::Response goose_response() const;
+  [[nodiscard]] wire::StoreStatus status() const;
+  [[nodiscard]] net::Response response_with(const wire::StoreStatus& status) const;
   [[nodiscard]] std::string metrics(wire::MetricsFormat format) const;
 
   std::string name_;
+  RunnerLeaseSource& lease_source_;
   std::function<ProbeState()> get_state_;
   std::optional<net::Server> server_;
 };

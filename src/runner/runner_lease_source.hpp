@@ -29,6 +29,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void(bool has_unconfirmed_stop)> on_unconfirmed_stop;
     /// A cheaper on_change, for when the lease has merely been extended.
     std::function<void()> on_renewal;
+    /// Tells the keeper about a hold. See supervise::KeeperChannel::send_hold().
+    std::function<bool(Instant until)> send_hold;
   };
   /// `loop`, `log` and `settings` must outlive this object.
   RunnerLeaseSource(net::Loop& loop, Log& log, const Settings& settings, Listener listener,
@@ -78,6 +80,11 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] virtual std::string trouble() const = 0;
   /// The machine that has the lease, as far as this runner knows. Empty: none is known.
   [[nodiscard]] virtual std::string holder() const { return {}; }
+  /// The fencing token of holder(). None: it is not known.
+  [[nodiscard]] virtual std::optional<Token> holder_token() const { return turn_.token(); }
+  /// Guarantees that no other machine begins a turn for up to `wanted`, and returns the end of that
+  /// hold. None: the hold is refused. Without a store, the node grants holds instead.
+  [[nodiscard]] virtual std::optional<Instant> hold(Duration /*wanted*/) { return std::nullopt; }
   /// Describes a runner that is waiting normally.
   [[nodiscard]] virtual std::string waiting_text() const {
     return "waiting as a spare for " + settings_.name;

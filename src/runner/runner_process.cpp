@@ -61,7 +61,8 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
           [this] {
             driver_->reconcile();
             keeper_.keep_alive();
-          }};
+          },
+      .send_hold = [this](Instant until) { return keeper_.send_hold(until); }};
   if (settings_.external_store)
     return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, log_, settings_, listener);
@@ -75,7 +76,7 @@ void RunnerProcess::start() {
                 std::string{os::to_text(settings_.workload->programs.containment.level())});
   if (const auto port =
           settings_.external_store ? settings_.external_store->probe_port : std::nullopt) {
-    probes_.emplace(settings_.name, [this] { return probe_state(); });
+    probes_.emplace(settings_.name, *lease_source_, [this] { return probe_state(); });
     const auto listens = probes_->listen(loop_, *port);
     if (!listens)
       return exit_with({listens.error().exit_code(), "--probe-port: " + listens.error().text});

@@ -83,6 +83,7 @@ void StoreLeaseSource::reconcile() {
 /// An operator can ask for a successor too, by writing to the record.
 void StoreLeaseSource::on_read(bool has_response) {
   has_response_ = has_response;
+  inherit_hold();
   if (store_->refusal().empty()) {
     standing_.refused_since.reset();
   } else if (!standing_.refused_since) {
@@ -96,6 +97,32 @@ void StoreLeaseSource::on_read(bool has_response) {
   if (!elector_->sought_successor().empty())
     await_successor(std::min(elector::successor_timeout, store_settings_.ttl));
   listener_.on_change();
+}
+
+/// A command dies with its runner, but an application beside a sidecar does not, and might still
+/// rely on a hold that the previous runner granted.
+void StoreLeaseSource::inherit_hold() {
+  if (settings_.workload->has_command() || !elector_->is_held_by_previous_runner()) return;
+  if (std::exchange(has_inherited_hold_, true)) return;
+  const Instant until = net::Loop::now() + elector::hold_max(elector_->last_read()->record->ttl);
+  elector_->hold_until(until);
+  listener_.send_hold(until);  // Only a dead keeper misses this, and it releases nothing.
+}
+
+/// The keeper releases the record if this process dies, so it has to know of the hold first.
+std::optional<Instant> StoreLeaseSource::hold(Duration wanted) {
+  const auto lease = this->lease();
+  if (!lease || lease->revocation) return std::nullopt;
+  const Instant until =
+      std::min(net::Loop::now() + std::min(wanted, elector::hold_max(promise())), lease->until);
+  if (!listener_.send_hold(until)) return std::nullopt;
+  elector_->hold_until(until);
+  return until;
+}
+
+Duration StoreLeaseSource::release_timeout() const {
+  const Duration held_for = elector_ ? elector_->held_until() - net::Loop::now() : Duration{0};
+  return std::max(held_for, Duration{0}) + elector::script_timeout(promise());
 }
 
 /// While the work is failing, the record keeps asking for a successor. The record has no room to
@@ -150,6 +177,11 @@ std::string StoreLeaseSource::holder() const {
   if (!has_response_ || !elector_->last_read()->record || elector_->may_hold(net::Loop::now()))
     return {};
   return std::string{elector::machine_of(elector_->last_read()->record->holder)};
+}
+
+std::optional<Token> StoreLeaseSource::holder_token() const {
+  if (has_lease() || holder().empty()) return turn_.token();
+  return elector_->last_read()->record->token;
 }
 
 /// The very first start is delayed by one `ttl`. The text explains this, so that the delay does

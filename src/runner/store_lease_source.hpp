@@ -27,6 +27,8 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::string holder() const override;
+  [[nodiscard]] std::optional<Token> holder_token() const override;
+  [[nodiscard]] std::optional<Instant> hold(Duration wanted) override;
   [[nodiscard]] std::string waiting_text() const override;
   void set_failures(bool is_failing, Instant failed_until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
@@ -37,12 +39,11 @@ class StoreLeaseSource final : public RunnerLeaseSource {
 
  private:
   void send(const Turn::Effects& effects) override;
-  [[nodiscard]] Duration release_timeout() const override {
-    return elector::script_timeout(promise());
-  }
+  [[nodiscard]] Duration release_timeout() const override;
 
   void reconcile();
   void on_read(bool has_response);
+  void inherit_hold();
 
   const StoreSettings& store_settings_;
   std::unique_ptr<elector::Store> store_;
@@ -51,8 +52,9 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   /// processes from an earlier run might still be alive, and a poller would free that run's record
   /// too early.
   std::optional<StorePoller> poller_;
-  bool has_response_ = false;  ///< The last read returned the record.
-  net::Timer timer_;           ///< Fires when this machine stops standing aside.
+  bool has_response_ = false;        ///< The last read returned the record.
+  bool has_inherited_hold_ = false;  ///< inherit_hold() has found the previous runner's record.
+  net::Timer timer_;                 ///< Fires when this machine stops standing aside.
 };
 
 }  // namespace duckduckgoose::runner

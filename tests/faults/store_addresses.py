@@ -37,7 +37,7 @@ class StoreAddresses(AddressTest):
         return host.start_as(
             [harness.PROGRAM, "run", "--elector", f"script:{script}", "--name", "mail", "--lease",
              lease, "--vip", f"{ADDRESS}@net0", "--", "sh", "-c", command],
-            DUCK_DATA=host.data, STORE=self.store)
+            DUCK_DATA=host.data, DUCK_PROBE_PORT=host.port, STORE=self.store)
 
     @staticmethod
     def has_address():
@@ -54,6 +54,20 @@ class StoreAddresses(AddressTest):
         harness.until("the VIP is removed", lambda: not self.has_address())
         away.rename(self.store.parent)
         self.until_reached(ADDRESS)
+
+    def test_grants_a_hold_only_if_both_ends_of_the_connection_are_on_loopback(self):
+        """Istio relays the requests of other pods from 127.0.0.6 to the pod's own address."""
+        host = self.run_with("holder=,wait_ms=0", "15s", "echo begun; exec sleep 1000")
+        self.assert_says(host, "begun")
+
+        def code_of(source, destination, query="?hold=1"):
+            return text_of(f"{' '.join(host.wrapper[:2])} curl --silent --noproxy * "
+                           f"--output /dev/null --write-out %{{http_code}} --interface {source} "
+                           f"{destination}:{host.port}/names/mail/status{query}")
+        self.assertEqual(code_of("127.0.0.1", "127.0.0.1"), "200")
+        self.assertEqual(code_of("127.0.0.6", host.ip), "403")
+        self.assertEqual(code_of(host.ip, host.ip), "403")
+        self.assertEqual(code_of("127.0.0.6", host.ip, query=""), "200")
 
     def test_delays_taking_the_vip_while_the_previous_holder_still_responds_on_it(self):
         namespaces.do(f"ip -n duck2 address add {ADDRESS}/32 dev net0")

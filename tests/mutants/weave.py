@@ -105,6 +105,9 @@ def test_of(mutant, killer, listing):
         return f"{simulator} nodes --from {what} --seeds 1000", "WILL_FAIL TRUE"
     if program == "jobs":
         return f"{simulator} nodes --jobs --from {what} --seeds 1000", "WILL_FAIL TRUE"
+    if program == "stores":
+        return (f"{simulator} stores --from 1 --seeds 3000",
+                f'PASS_REGULAR_EXPRESSION "violation of {what}"')
     if program == "search":
         world, _, invariant = what.partition(" ")
         return (f"{simulator} search --only {world}",

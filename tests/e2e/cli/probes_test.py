@@ -3,7 +3,9 @@ command.
 """
 
 import pathlib
+import signal
 import socket
+import time
 
 from tests.support import fake_store, harness
 from tests.support.probes import metrics_of, probe, until_probe
@@ -21,6 +23,11 @@ class ProbesTest(RunTest):
         return it.start_as([harness.PROGRAM, "run", "--elector", self.store.elector, "--name",
                             "mail", *options, "--", *(cmd or self.stays())],
                            DUCK_DATA=it.data, DUCK_PROBE_PORT=it.port)
+
+    def sidecar(self):
+        it = self.node(Runner)
+        return it.start_as([harness.PROGRAM, "run", "--elector", self.store.elector, "--name",
+                            "mail"], DUCK_DATA=it.data, DUCK_PROBE_PORT=it.port)
 
     def figures(self, runner, *names):
         metrics = metrics_of(runner)
@@ -103,6 +110,20 @@ class ProbesTest(RunTest):
                       lambda: self.lines() and probe(runner, "/readyz")[0] == 200)
         down.touch()
         until_probe(runner, "/healthz", 503, "health")
+
+    def test_sidecar_that_is_stopped_releases_its_lease_only_after_the_hold(self):
+        first = self.sidecar()
+        until_probe(first, "/names/mail/goose", 200)
+        second = self.sidecar()
+        until_probe(second, "/names/mail/goose", 503, '"not_goose"')
+        sent_at = time.monotonic()
+        status = self.ask(first, "/names/mail/status?hold=2000")
+        self.assertEqual((status["mode"], status["held_for_ms"]), ("goose", 2000))
+        first.signal(signal.SIGTERM)
+        until_probe(second, "/names/mail/goose", 200)
+        self.assertGreaterEqual(time.monotonic(), sent_at + 2)
+        self.assertGreater(self.ask(second, "/names/mail/status")["token"], status["token"])
+        self.assertEqual(first.wait(), 0)
 
     def test_probe_port_does_not_expose_the_node_api(self):
         runner = self.runner()
