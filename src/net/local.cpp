@@ -149,8 +149,9 @@ bool LocalConnection::send(std::string_view line) {
   const ssize_t sent = ::send(impl_->descriptor.native_handle(), line.data(), line.size(),
                               MSG_DONTWAIT | MSG_NOSIGNAL);
   if (sent == static_cast<ssize_t>(line.size())) return true;
-  impl_->close();
-  impl_->loop.post([impl = impl_] { impl->end(); });
+  // The peer's last lines might still be unread, such as the release that a program sends just
+  // before it exits. Unlike close(), this lets read() deliver them before it reports the end.
+  shutdown(impl_->descriptor.native_handle(), SHUT_RDWR);
   return false;
 }
 

@@ -42,8 +42,9 @@ class LocalConnection {
   void listen(Listener listener);
 
   /// Sends one line of at most `line_bytes_max` bytes plus the required newline. False: the
-  /// connection has closed, and the loop calls on_end later. A full socket buffer also closes the
-  /// connection, because it means that the peer is not reading.
+  /// connection has closed, and the loop calls on_end later, after on_line for any lines that are
+  /// still unread. A full socket buffer also closes the connection, because it means that the peer
+  /// is not reading.
   bool send(std::string_view line);
 
   /// The peer's uid, as recorded by the kernel at connect(2) or listen(2). None: the user is not

@@ -64,6 +64,26 @@ TEST_F(Local, delivers_complete_lines_in_order_before_eof) {
                                              std::string(LocalConnection::line_bytes_max, 'x')}));
 }
 
+TEST_F(Local, delivers_the_last_lines_of_a_peer_even_if_a_response_to_it_fails) {
+  std::unique_ptr<LocalConnection> peer;
+  std::vector<std::string> heard;
+  const auto on_line = [&](std::string_view line) {
+    heard.emplace_back(line);
+    if (peer) {
+      EXPECT_TRUE(accepted_->send("never read\n"));
+      EXPECT_TRUE(peer->send("second\nlast\n"));
+      peer.reset();
+    }
+    EXPECT_FALSE(accepted_->send("too late\n"));
+  };
+  const auto server = serve({.on_line = on_line, .on_end = [this] { loop_.stop(); }});
+  peer = LocalConnection::connect(loop_, path(), deaf());
+  ASSERT_NE(peer, nullptr);
+  EXPECT_TRUE(peer->send("first\n"));
+  loop_.run();
+  EXPECT_EQ(heard, (std::vector<std::string>{"first", "second", "last"}));
+}
+
 TEST_F(Local, overlong_line_closes_the_connection) {
   int lines = 0;
   const auto server = serve({.on_line = [&](std::string_view) { ++lines; }, .on_end = [] {}});
