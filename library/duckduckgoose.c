@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 enum { line_max = 4096, cluster_max = 32, places_max = 5, path_max = 108 };
+enum { wakes_wait = 1, wakes_sleep = 2 };
 // Times are in microseconds, on the clock of now_us().
 #define MS INT64_C(1000)
 #define NEVER INT64_MAX
@@ -234,11 +235,12 @@ struct ddg_election {
   size_t heard_size;
   int changed;  // For ddg_fd().
   int poked;    // Wakes the thread.
+  int alarm;    // Ends the sleeps in progress, each of which polls a duplicate. -1: not yet needed.
   pthread_t thread;
   timer_t timer;  // Kills this process.
   int kills;
   int is_inherited;  // This process was forked from the one that joined.
-  int is_woken;
+  int wakes;         // The calls that have yet to see the last ddg_wake(): wakes_wait, wakes_sleep.
   int leaves;
   // ddg_goes_on() reads these two fields without the lock. On a 32-bit machine, the reads are
   // atomic only if the fields are aligned.
@@ -296,6 +298,22 @@ static void end_process(int number) {
   _exit(128 + SIGKILL);
 }
 
+// Ends every sleep in progress. Nobody reads the alarm, so no sleeper can miss it, even if another
+// turn has begun by the time it runs. Later sleeps get a new alarm.
+static void ring(ddg_election* e) {
+  if (e->alarm < 0) return;
+  eventfd_write(e->alarm, 1);
+  close(e->alarm);
+  e->alarm = -1;
+}
+
+// Clears the given `wakes`, and returns whether any of them was pending.
+static int take_wakes(ddg_election* e, int wakes) {
+  const int pending = __atomic_fetch_and(&e->wakes, ~wakes, __ATOMIC_SEQ_CST);
+  if (pending & wakes_sleep) ring(e);
+  return (pending & wakes) != 0;
+}
+
 static void give(const char* name);
 
 // Publishes changes to the program, the kill timer and ddg_goes_on(). Call it before every unlock.
@@ -307,6 +325,7 @@ static void settle(ddg_election* e) {
   __atomic_store_n(&e->token, r->token, __ATOMIC_SEQ_CST);
   __atomic_store_n(&e->good_until, good_until(r), __ATOMIC_SEQ_CST);
   if (e->kills) set_timer(e, over_at(r));
+  if (good_until(r) == 0 || __atomic_load_n(&e->wakes, __ATOMIC_SEQ_CST) & wakes_sleep) ring(e);
   if (r->has_news) eventfd_write(e->changed, 1);
   r->has_news = 0;
 }
@@ -456,6 +475,8 @@ static void in_child(void) {
     e->is_inherited = 1;
     // Put a new eventfd behind ddg_fd(), so that the child cannot consume the parent's wake-ups.
     close(e->poked);
+    if (e->alarm >= 0) close(e->alarm);
+    e->alarm = -1;
     e->poked = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     dup3(e->poked, e->changed, O_CLOEXEC);
   }
@@ -552,6 +573,7 @@ static void release(ddg_election* e) {
   if (e->kills) timer_delete(e->timer);
   if (e->changed >= 0) close(e->changed);
   if (e->poked >= 0) close(e->poked);
+  if (e->alarm >= 0) close(e->alarm);
   free(e);
 }
 
@@ -562,7 +584,7 @@ ddg_election* ddg_join(const char* name, const ddg_options* options) {
   ddg_election* const e = calloc(1, sizeof *e);
   if (e == NULL) return NULL;
   struct rules* const r = &e->rules;
-  e->line = e->changed = e->poked = -1;
+  e->line = e->changed = e->poked = e->alarm = -1;
   int error = EINVAL;
   join_error = configure(e, name != NULL ? name : getenv("DUCK_NAME"), its);
   if (join_error != NULL) goto failed;
@@ -599,6 +621,13 @@ static void end(ddg_election* e) {
   unlock();
 }
 
+// Blocks until `fd` is readable, a signal arrives, or the time is `until`.
+static void await_readable(int fd, int64_t until) {
+  struct pollfd change = {fd, POLLIN, 0};
+  const int64_t left = until - now_us();
+  poll(&change, 1, until == NEVER ? -1 : left > 0 ? (int)sooner(left / MS + 1, INT_MAX) : 0);
+}
+
 int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
   struct rules* const r = &e->rules;
   const int64_t until = timeout_ms < 0 ? NEVER : now_us() + timeout_ms * MS;
@@ -607,7 +636,7 @@ int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
     begin(e);
     eventfd_t ignored = 0;
     eventfd_read(e->changed, &ignored);  // clear before checking, so that no wake-up is lost
-    const int is_woken = __atomic_exchange_n(&e->is_woken, 0, __ATOMIC_SEQ_CST);
+    const int is_woken = take_wakes(e, wakes_wait | wakes_sleep);
     const int begins = r->until != 0 && !r->begun && !is_woken;
     if (begins) {
       fetch_turn(r);
@@ -623,9 +652,7 @@ int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
     const int is_over = r->begun || is_woken || now_us() >= until;
     end(e);
     if (is_over) return begins;
-    struct pollfd change = {e->changed, POLLIN, 0};
-    const int64_t left = until - now_us();
-    poll(&change, 1, until == NEVER ? -1 : left > 0 ? (int)sooner(left / MS + 1, INT_MAX) : 0);
+    await_readable(e->changed, until);
   }
 }
 
@@ -639,6 +666,38 @@ int ddg_goes_on(ddg_election* e, uint64_t token) {
   const int goes_on = e->rules.token == token && good_until(&e->rules) != 0;
   end(e);
   return goes_on;
+}
+
+int ddg_sleep_fd(ddg_election* e, uint64_t token) {
+  begin(e);
+  const int goes_on = e->rules.token == token && good_until(&e->rules) != 0;
+  if (goes_on && e->alarm < 0) e->alarm = eventfd(0, EFD_CLOEXEC);
+  int fd = goes_on ? e->alarm : eventfd(1, EFD_CLOEXEC);
+  if (goes_on && fd >= 0) fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+  const int error = errno;
+  end(e);
+  errno = error;
+  return fd;
+}
+
+int ddg_sleep(ddg_election* e, uint64_t token, int64_t timeout_ms) {
+  const int is_endless = timeout_ms < 0 || timeout_ms > NEVER / 2 / MS;
+  const int64_t until = is_endless ? NEVER : now_us() + timeout_ms * MS;
+  struct pollfd cut = {-1, POLLIN, 0};
+  int is_over = timeout_ms == 0;
+  while (!is_over) {
+    if (cut.fd < 0) cut.fd = ddg_sleep_fd(e, token);
+    // A process that has run out of descriptors must still notice the end of its turn.
+    await_readable(cut.fd, cut.fd < 0 ? sooner(until, now_us() + 10 * MS) : until);
+    is_over = poll(&cut, 1, 0) > 0 || now_us() >= until || !ddg_goes_on(e, token) ||
+              __atomic_load_n(&e->wakes, __ATOMIC_SEQ_CST) & wakes_sleep;
+  }
+  if (cut.fd >= 0) close(cut.fd);
+  // One wake-up shortens only one pause, or else a periodic task would run in a tight loop.
+  begin(e);
+  if (e->rules.token == token) take_wakes(e, wakes_sleep);
+  end(e);
+  return ddg_goes_on(e, token);
 }
 
 int ddg_left_ms(ddg_election* e, uint64_t token) {
@@ -661,8 +720,9 @@ int ddg_fd(ddg_election* e) { return e->changed; }
 
 void ddg_wake(ddg_election* e) {
   const int error = errno;
-  __atomic_store_n(&e->is_woken, 1, __ATOMIC_SEQ_CST);
+  __atomic_store_n(&e->wakes, wakes_wait | wakes_sleep, __ATOMIC_SEQ_CST);
   eventfd_write(e->changed, 1);
+  eventfd_write(e->poked, 1);  // The thread rings the alarm, because that needs the lock.
   errno = error;
 }
 

@@ -1,8 +1,9 @@
 /* Leader election for a service name such as "mail". Only one program in a cluster holds a name at
  * a time. Requires C99 and Linux.
  *
- * Times are in milliseconds. All functions except ddg_leave() are thread-safe. Only ddg_wait()
- * blocks: interrupt it with ddg_wake(), not with pthread_cancel(). The library has no callbacks.
+ * Times are in milliseconds. All functions except ddg_leave() are thread-safe. Only ddg_wait() and
+ * ddg_sleep() block: interrupt them with ddg_wake(), not with pthread_cancel(). The library has no
+ * callbacks, and prints nothing.
  *
  * A forked child never gets a turn from its parent's election, but it can call ddg_join()
  * itself. */
@@ -63,6 +64,15 @@ int ddg_wait(ddg_election* election, int timeout_ms, uint64_t* token);
  * call. */
 int ddg_goes_on(ddg_election* election, uint64_t token);
 
+/* Pauses between two pieces of work, and then returns the result of ddg_goes_on(). Only the end of
+ * the turn and ddg_wake() cut the pause short. A negative timeout_ms means no timeout. */
+int ddg_sleep(ddg_election* election, uint64_t token, int64_t timeout_ms);
+
+/* The same pause for event loops. Returns a new descriptor that becomes readable when ddg_sleep()
+ * would be cut short, or -1 with errno set. Do not read from it. After the pause, close it and call
+ * ddg_sleep() with a timeout of 0. */
+int ddg_sleep_fd(ddg_election* election, uint64_t token);
+
 /* How much longer the program is allowed to act if its lease is not renewed. This is a good timeout
  * for requests. 0: the program must no longer act. */
 int ddg_left_ms(ddg_election* election, uint64_t token);
@@ -75,8 +85,9 @@ void ddg_stopped(ddg_election* election, uint64_t token);
  * next ddg_wait(). Do not read from it or close it. */
 int ddg_fd(ddg_election* election);
 
-/* Interrupts the ddg_wait() in progress, or else the next one. This is the only function that is
- * safe to call from a signal handler. */
+/* Interrupts the ddg_wait() in progress, or else the next one. It also interrupts every ddg_sleep()
+ * in progress, or else the next one before that ddg_wait(). A sleep leaves the wake-up pending for
+ * ddg_wait(). This is the only function that is safe to call from a signal handler. */
 void ddg_wake(ddg_election* election);
 
 /* Both functions copy a NUL-terminated string and return its full length, which is below 4096.

@@ -46,6 +46,12 @@ class Turn {
 
   std::uint64_t token() const noexcept { return token_; }
   bool goes_on() const noexcept { return shared_ && ddg_goes_on(shared_->election, token_) == 1; }
+  /// Pauses, and returns whether the turn goes on. Only the end of the turn, Election::wake() and
+  /// the destructor of the Election cut the pause short. A negative time counts as 0.
+  bool sleep_for(std::chrono::milliseconds time) const noexcept {
+    const std::int64_t ms = std::max<std::int64_t>(time.count(), 0);
+    return shared_ && ddg_sleep(shared_->election, token_, ms) == 1;
+  }
   std::chrono::milliseconds left() const noexcept {
     return std::chrono::milliseconds{shared_ ? ddg_left_ms(shared_->election, token_) : 0};
   }

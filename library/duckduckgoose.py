@@ -40,6 +40,8 @@ _library.ddg_join.restype = ctypes.c_void_p
 for _name, *_types in (("join", ctypes.c_char_p, ctypes.POINTER(_Options)),
                        ("wait", ctypes.c_void_p, ctypes.c_int, ctypes.POINTER(ctypes.c_uint64)),
                        ("goes_on", ctypes.c_void_p, ctypes.c_uint64),
+                       ("sleep", ctypes.c_void_p, ctypes.c_uint64, ctypes.c_int64),
+                       ("sleep_fd", ctypes.c_void_p, ctypes.c_uint64),
                        ("left_ms", ctypes.c_void_p, ctypes.c_uint64),
                        ("stopped", ctypes.c_void_p, ctypes.c_uint64),
                        ("fd", ctypes.c_void_p), ("wake", ctypes.c_void_p),
@@ -87,14 +89,16 @@ def _text(function: Callable[..., int], handle: Optional[_Handle]) -> str:
         del handle  # as in _call()
 
 
-def _await_readable(fd: int, timeout: float) -> None:
-    """Blocks in Python rather than C, so that signal handlers and green threads can run."""
+def _await_readable(fd: int, timeout: float) -> bool:
+    """Blocks in Python rather than C, so that signal handlers and green threads can run. Returns
+    False on timeout.
+    """
     if hasattr(select, "poll"):
         change = select.poll()
         change.register(fd, select.POLLIN)
-        change.poll(timeout * 1000)
-    else:  # eventlet removes poll(), but its select() accepts descriptors above 1023.
-        select.select([fd], [], [], timeout)
+        return bool(change.poll(timeout * 1000))
+    # eventlet removes poll(), but its select() accepts descriptors above 1023.
+    return bool(select.select([fd], [], [], timeout)[0])
 
 
 def _is_in_for(frame: Optional[FrameType]) -> bool:
@@ -119,6 +123,33 @@ class Turn:
 
     def goes_on(self) -> bool:
         return bool(_call(_library.ddg_goes_on, self._election._handle, self.token))
+
+    def sleep(self, seconds: float) -> bool:
+        """Pauses, and returns whether the turn goes on. Only the end of the turn, wake() and
+        close() cut the pause short. A wake-up stays pending for the next wait().
+        """
+        end = time.monotonic() + seconds
+        while (left := end - time.monotonic()) > 0 and (fd := self._sleep_fd()) is not None:
+            try:
+                if _await_readable(fd, min(left, 3600)):
+                    break
+            finally:
+                os.close(fd)
+        return self._end_sleep()
+
+    def _sleep_fd(self) -> Optional[int]:
+        """Returns None if the election is closed."""
+        handle = self._election._handle
+        try:
+            fd = _library.ddg_sleep_fd(handle, self.token) if handle else None
+        finally:
+            del handle  # as in _call()
+        if fd == -1:
+            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+        return fd
+
+    def _end_sleep(self) -> bool:
+        return bool(_call(_library.ddg_sleep, self._election._handle, self.token, 0))
 
     def left(self) -> float:
         return _call(_library.ddg_left_ms, self._election._handle, self.token) / 1000

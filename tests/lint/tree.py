@@ -80,7 +80,7 @@ FILE_LINES_MAX = 400
 CLASS_LINES_MAX = 400
 LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 930, "RunnerProcess": 410}
 # The library stays a single file, so that other projects can copy it.
-LIBRARY_LINES_MAX = 604
+LIBRARY_LINES_MAX = 675
 CORE_LINES_MAX = 1625
 COLUMNS_MAX = 100
 

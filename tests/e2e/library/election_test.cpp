@@ -10,6 +10,8 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -273,6 +275,75 @@ TEST(Election, wait_in_a_forked_child_times_out_and_explains_why) {
   pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
   EXPECT_EQ(poll(&change, 1, 0), 1)
       << "expected the parent's fd to stay readable after the child's wait";
+}
+
+/// A turn in which other threads sleep.
+struct Sleep : testing::Test {
+  /// Returns once the new thread is blocked. The result is that of sleep_for().
+  std::future<bool> sleeper() {
+    std::promise<pid_t> started;
+    auto thread = started.get_future();
+    auto result = std::async(std::launch::async, [this, started = std::move(started)]() mutable {
+      started.set_value(gettid());
+      return turn->sleep_for(2 * limit);
+    });
+    const std::string wchan = "/proc/self/task/" + std::to_string(thread.get()) + "/wchan";
+    std::string place;
+    while (!place.contains("poll") && result.wait_for(1ms) == std::future_status::timeout) {
+      std::ifstream{wchan} >> place;
+    }
+    return result;
+  }
+  static std::optional<bool> result_of(std::future<bool>& sleep) {
+    if (sleep.wait_for(limit) == std::future_status::timeout) return std::nullopt;
+    return sleep.get();
+  }
+  bool sleeps_in_full() {
+    const auto begin = std::chrono::steady_clock::now();
+    return turn->sleep_for(20ms) && std::chrono::steady_clock::now() - begin >= 15ms;
+  }
+
+  std::optional<Election> mail{std::in_place, "mail", in_memory()};
+  std::optional<Turn> turn = mail->wait_for(limit);
+};
+
+TEST_F(Sleep, lasts_for_the_given_time_while_the_turn_goes_on) {
+  EXPECT_TRUE(sleeps_in_full());
+  EXPECT_TRUE(turn->sleep_for(-1ms)) << "expected a negative time to count as 0";
+}
+
+TEST_F(Sleep, ends_with_the_turn_in_every_thread_and_leaves_the_fd_readable) {
+  std::array sleeps{sleeper(), sleeper()};
+  ddg_memory_move("mail");
+  for (auto& it : sleeps) EXPECT_EQ(result_of(it), false);
+  EXPECT_FALSE(turn->sleep_for(std::chrono::milliseconds::max()));
+  pollfd change{.fd = mail->fd(), .events = POLLIN, .revents = 0};
+  EXPECT_EQ(poll(&change, 1, 0), 1);
+}
+
+TEST_F(Sleep, ends_in_every_thread_on_a_wake_up_that_stays_pending_for_the_next_wait) {
+  std::array sleeps{sleeper(), sleeper()};
+  mail->wake();
+  for (auto& it : sleeps) EXPECT_EQ(result_of(it), true);
+  EXPECT_TRUE(sleeps_in_full()) << "expected one wake-up to shorten only one pause";
+  turn.reset();
+  EXPECT_FALSE(mail->wait_for(limit));
+  EXPECT_TRUE(mail->wait_for(limit));
+}
+
+TEST_F(Sleep, ends_on_an_earlier_wake_up_unless_a_wait_has_consumed_it) {
+  mail->wake();
+  auto sleep = sleeper();
+  EXPECT_EQ(result_of(sleep), true);
+  mail->wake();
+  EXPECT_FALSE(mail->wait_for(0ms));
+  EXPECT_TRUE(sleeps_in_full());
+}
+
+TEST_F(Sleep, ends_when_the_election_is_destroyed) {
+  auto sleep = sleeper();
+  mail.reset();
+  EXPECT_EQ(result_of(sleep), true);
 }
 
 /// A turn of 9901 s that is never renewed, so the test's own running time is negligible.

@@ -138,6 +138,11 @@ class NameGoes(MemoryTest):
         self.assertEqual(os.listdir("/proc/self/fd"), before)
 
 
+def until_asleep(thread):
+    wchan = pathlib.Path(f"/proc/self/task/{thread.native_id}/wchan")
+    until(f"{thread.name} is blocked in poll()", lambda: "poll" in wchan.read_text())
+
+
 class Waits(MemoryTest):
     def setUp(self):
         self.holder, self.mail = self.join(), self.join()
@@ -145,17 +150,13 @@ class Waits(MemoryTest):
         self.addCleanup(self.mail.close)
         self.holder.wait()
 
-    def until_asleep(self, thread):
-        wchan = pathlib.Path(f"/proc/self/task/{thread.native_id}/wchan")
-        until(f"{thread.name} is blocked in poll()", lambda: "poll" in wchan.read_text())
-
     def test_close_interrupts_the_waits_of_all_threads(self):
         results = []
         threads = [threading.Thread(target=lambda: results.append(list(self.mail)), daemon=True)
                    for _ in range(3)]
         for thread in threads:
             thread.start()
-            self.until_asleep(thread)
+            until_asleep(thread)
         self.mail.close()
         threads[0].join(LIMIT)
         for thread in threads if results else []:
@@ -164,7 +165,7 @@ class Waits(MemoryTest):
 
     def test_close_in_a_signal_handler_interrupts_a_wait(self):
         def signal_main_thread():
-            self.until_asleep(threading.main_thread())
+            until_asleep(threading.main_thread())
             signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
         signal.signal(signal.SIGUSR1, lambda *_: self.mail.close())
         threading.Thread(target=signal_main_thread).start()
@@ -201,6 +202,80 @@ class Waits(MemoryTest):
             mail.close()
             print(results.get())
             """).split(), ["True", "False"])
+
+
+class Sleeps(MemoryTest):
+    def setUp(self):
+        self.mail = self.enterContext(self.join())
+        self.turn = self.mail.wait()
+
+    def results_after(self, event):
+        """Returns the results of two sleeps in other threads, during which `event` is called."""
+        results = []
+        for _ in range(2):
+            thread = threading.Thread(target=lambda: results.append(self.turn.sleep(float("inf"))),
+                                      daemon=True)
+            thread.start()
+            until_asleep(thread)
+        event()
+        until("both sleeps have ended", lambda: len(results) == 2)
+        return results
+
+    def assert_sleeps_in_full(self):
+        began = time.monotonic()
+        self.assertIs(self.turn.sleep(0.02), True)
+        self.assertGreaterEqual(time.monotonic() - began, 0.02)
+
+    def test_sleep_lasts_for_the_given_time_and_leaks_no_descriptor(self):
+        self.assert_sleeps_in_full()
+        gc.collect()
+        before = os.listdir("/proc/self/fd")
+        self.assert_sleeps_in_full()
+        self.assertEqual(os.listdir("/proc/self/fd"), before)
+        self.assertIs(self.turn.sleep(-1), True)
+
+    def test_sleep_ends_with_its_turn_even_if_the_next_turn_begins_immediately(self):
+        def next_turn():
+            self.turn.stopped()
+            self.assertTrue(self.mail.wait(0))
+        self.assertEqual(self.results_after(next_turn), [False, False])
+        self.assertIs(self.turn.sleep(float("inf")), False)
+
+    def test_close_ends_a_sleep(self):
+        self.assertEqual(self.results_after(self.mail.close), [False, False])
+        self.assertIs(self.turn.sleep(float("inf")), False)
+
+    def test_wake_ends_a_sleep_and_stays_pending_for_the_next_wait(self):
+        self.assertEqual(self.results_after(self.mail.wake), [True, True])
+        self.assert_sleeps_in_full()
+        self.turn.stopped()
+        self.assertIsNone(self.mail.wait(LIMIT))
+        self.assertTrue(self.mail.wait(LIMIT))
+
+    def test_c_sleep_ends_with_the_turn_even_if_the_process_has_no_free_descriptors(self):
+        self.assertEqual(self.output_of("""
+            import duckduckgoose, resource, threading
+            mail = duckduckgoose.join("mail", "memory")
+            turn = mail.wait()
+            resource.setrlimit(resource.RLIMIT_NOFILE, (3, 3))
+            threading.Timer(0.02, turn.stopped).start()
+            print(duckduckgoose._library.ddg_sleep(mail._handle, turn.token, -1))
+            """), "0")
+
+    @unittest.skipUnless(importlib.util.find_spec("eventlet"), "there is no eventlet")
+    def test_sleep_does_not_block_other_eventlet_green_threads(self):
+        self.assertEqual(self.output_of("""
+            import duckduckgoose, eventlet
+            eventlet.monkey_patch()
+            mail = duckduckgoose.join("mail", "memory")
+            turn = mail.wait()
+            print(turn.sleep(0.01))
+            for event in mail.wake, turn.stopped:
+                sleeps = [eventlet.spawn(turn.sleep, 1000) for _ in range(2)]
+                eventlet.sleep(0)
+                event()
+                print(*(it.wait() for it in sleeps))
+            """).split(), ["True", "True", "True", "False", "False"])
 
 
 class Refusal(unittest.TestCase):
