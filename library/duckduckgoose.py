@@ -4,6 +4,8 @@
         while turn.goes_on():
             send_one_mail(turn.token)
 
+With asyncio, use `async with`, `async for` and Turn.sleep_async().
+
 The service is released only explicitly: by stopped(), close(), or leaving a `with` block or a `for`
 iteration. Garbage collection and interpreter exit never release it, because threads might still be
 working.
@@ -20,7 +22,7 @@ import select
 import sys
 import time
 from types import CodeType, FrameType
-from typing import Callable, Iterator, Optional, Union
+from typing import AsyncIterator, Callable, Iterator, Optional, Union
 
 _INT_MAX = 2**31 - 1
 _GENERATORS = 0x20 | 0x200  # inspect.CO_GENERATOR and CO_ASYNC_GENERATOR
@@ -101,6 +103,25 @@ def _await_readable(fd: int, timeout: float) -> bool:
     return bool(select.select([fd], [], [], timeout)[0])
 
 
+async def _await_readable_async(fd: int, timeout: float) -> bool:
+    """Like _await_readable(), but lets other tasks run, and can be cancelled."""
+    import asyncio  # This takes a while, and most programs do not need it.
+    loop = asyncio.get_running_loop()
+    is_readable: "asyncio.Future[bool]" = loop.create_future()
+
+    def finish(result: bool) -> None:
+        if not is_readable.done():
+            is_readable.set_result(result)
+
+    loop.add_reader(fd, finish, True)
+    timer = loop.call_later(timeout, finish, False)
+    try:
+        return await is_readable
+    finally:
+        timer.cancel()
+        loop.remove_reader(fd)
+
+
 def _is_in_for(frame: Optional[FrameType]) -> bool:
     """Whether the frame is advancing an iterator in a `for` loop, rather than with next()."""
     for code in frame.f_code.co_code[frame.f_lasti::2] if frame else b"":
@@ -132,6 +153,18 @@ class Turn:
         while (left := end - time.monotonic()) > 0 and (fd := self._sleep_fd()) is not None:
             try:
                 if _await_readable(fd, min(left, 3600)):
+                    break
+            finally:
+                os.close(fd)
+        return self._end_sleep()
+
+    async def sleep_async(self, seconds: float) -> bool:
+        """Like sleep(), for asyncio. It lets other tasks run even if `seconds` is 0."""
+        end = time.monotonic() + seconds
+        while (fd := self._sleep_fd()) is not None:
+            try:
+                left = max(0.0, end - time.monotonic())
+                if await _await_readable_async(fd, min(left, 3600)) or not time.monotonic() < end:
                     break
             finally:
                 os.close(fd)
@@ -201,6 +234,27 @@ class _Turns:
             self.close()
 
 
+class _AsyncTurns:
+    """Like _Turns, but leaving the loop early does not end the turn. Threads of a cancelled task
+    are still working at that point, so the task must get the chance to await them.
+    """
+
+    def __init__(self, election: "Election") -> None:
+        self._election = election
+        self._turn: Optional[Turn] = None
+
+    def __aiter__(self) -> "_AsyncTurns":
+        return self
+
+    async def __anext__(self) -> Turn:
+        if self._turn:
+            self._turn.stopped()
+        self._turn = await self._election._next_turn_async()
+        if not self._turn:
+            raise StopAsyncIteration
+        return self._turn
+
+
 class Election:
     """Competes for the name until close() is called."""
 
@@ -218,8 +272,8 @@ class Election:
         self._process = os.getpid()
 
     def close(self) -> None:
-        """Gives up the name permanently, and interrupts every wait() and `for` loop in progress.
-        Safe to call from other threads and from signal handlers.
+        """Gives up the name permanently, and interrupts every wait, sleep and loop in progress.
+        Safe to call from other threads and from signal handlers, but all work must have stopped.
         """
         handle, self._handle, self.turn = self._handle, None, None
         if handle:
@@ -252,6 +306,20 @@ class Election:
         finally:
             if fd >= 0:
                 os.close(fd)
+
+    async def _next_turn_async(self) -> Optional[Turn]:
+        while not (turn := self._fetch()):
+            if not self._handle or self.turn or self._is_woken:
+                self._is_woken = False
+                return None
+            if self._process != os.getpid():
+                raise RuntimeError(f"cannot wait for the service: {self.why()}")
+            if (fd := self._duplicate_fd()) >= 0:
+                try:
+                    await _await_readable_async(fd, 3600)
+                finally:
+                    os.close(fd)
+        return turn
 
     def _duplicate_fd(self) -> int:
         handle = self._handle
@@ -315,6 +383,16 @@ class Election:
     def __iter__(self) -> Iterator[Turn]:
         self._open_handle()
         return _Turns(self)
+
+    async def __aenter__(self) -> "Election":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+    def __aiter__(self) -> AsyncIterator[Turn]:
+        self._open_handle()
+        return _AsyncTurns(self)
 
 
 def join(name: str, where: Union[str, int, "os.PathLike[str]", None] = None, priority: int = 100,

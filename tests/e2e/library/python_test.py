@@ -3,6 +3,7 @@
 usage: python_test.py LIBRARY
 """
 
+import asyncio
 import ctypes
 import gc
 import importlib.util
@@ -276,6 +277,80 @@ class Sleeps(MemoryTest):
                 event()
                 print(*(it.wait() for it in sleeps))
             """).split(), ["True", "True", "True", "False", "False"])
+
+
+class Asyncio(MemoryTest, unittest.IsolatedAsyncioTestCase):
+    async def lead(self, mail):
+        """Starts a task that sleeps through its turns. It queues each turn and each result."""
+        events = asyncio.Queue()
+
+        async def work():
+            async with mail as election:
+                async for turn in election:
+                    events.put_nowait(turn)
+                    events.put_nowait(await turn.sleep_async(float("inf")))
+        task = asyncio.create_task(work())
+        await asyncio.sleep(0)
+        return task, lambda: asyncio.wait_for(events.get(), LIMIT)
+
+    async def cancel(self, task):
+        task.cancel()
+        await asyncio.wait([task], timeout=LIMIT)
+        self.assertTrue(task.cancelled())
+
+    async def test_loop_waits_for_a_turn_and_ends_it_when_the_next_iteration_begins(self):
+        holder = self.enterContext(self.join())
+        held = holder.wait()
+        task, event = await self.lead(self.join())
+        held.stopped()
+        first = await event()
+        duckduckgoose._library.ddg_memory_move(holder._name.encode())
+        self.assertIs(await event(), False)
+        holder.wait(0).stopped()
+        self.assertGreater((await event()).token, first.token)
+        await self.cancel(task)
+
+    async def test_cancelling_the_task_ends_its_turn(self):
+        task, event = await self.lead(self.join())
+        turn = await event()
+        await self.cancel(task)
+        self.assertEqual((turn.goes_on(), self.is_free()), (False, True))
+
+    async def test_cancelling_a_spare_leaves_the_election_and_leaks_no_descriptor(self):
+        with self.join() as holder, holder.wait():
+            gc.collect()
+            before = os.listdir("/proc/self/fd")
+            task, _ = await self.lead(self.join())
+            await self.cancel(task)
+            self.assertEqual(os.listdir("/proc/self/fd"), before)
+        self.assertTrue(self.is_free())
+
+    async def test_wake_and_close_end_the_sleep_and_the_loop(self):
+        for method, goes_on in ("wake", True), ("close", False):
+            active, spare = self.join(), self.join()
+            task, event = await self.lead(active)
+            spare_task, _ = await self.lead(spare)
+            await event()
+            for election, its in (spare, spare_task), (active, task):
+                await asyncio.to_thread(getattr(election, method))
+                await asyncio.wait_for(its, LIMIT)
+            self.assertIs(await event(), goes_on)
+
+    async def test_sleep_lasts_for_the_given_time_and_always_lets_other_tasks_run(self):
+        with self.join() as mail, mail.wait() as turn:
+            began = time.monotonic()
+            self.assertIs(await turn.sleep_async(0.02), True)
+            self.assertGreaterEqual(time.monotonic() - began, 0.02)
+            other = asyncio.create_task(asyncio.sleep(0))
+            await turn.sleep_async(0)
+            self.assertTrue(other.done())
+
+    async def test_service_stays_held_until_the_async_with_block_ends(self):
+        async with self.join() as mail:
+            async for turn in mail:
+                break
+            self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
+        self.assertTrue(self.is_free())
 
 
 class Refusal(unittest.TestCase):
