@@ -228,7 +228,8 @@ struct ddg_election {
   int place;                          // The index of the next path to try.
   int line;                           // The socket to the node, or -1 if not connected.
   int is_greeted;                     // The node's hello has arrived.
-  int is_refused;                     // That hello was a rejection, and `why` has the reason.
+  int trouble;                        // The errno of ddg_why(), or 0 if there is none.
+  char runner[65];                    // The service of this program's runner, if it is another.
   int64_t retry_at;                   // When to try the next path if no hello has arrived.
   int64_t pause;                      // The backoff between connection attempts.
   char heard[line_max + 1];
@@ -367,6 +368,11 @@ static int say(const ddg_election* e, const char* line) {
   return send(e->line, line, size, MSG_NOSIGNAL) == (ssize_t)size;
 }
 
+static void set_trouble(ddg_election* e, int trouble) {
+  if (trouble != e->trouble) e->rules.has_news = 1;
+  e->trouble = trouble;
+}
+
 static void dial(ddg_election* e, int64_t now) {
   char hello[line_max];
   write_hello(&e->rules, hello);
@@ -379,11 +385,19 @@ static void dial(ddg_election* e, int64_t now) {
     if (e->line >= 0 && connect(e->line, any, sizeof at) == 0 && say(e, hello)) return;
     hang_up(e, e->retry_at);
   }
-  e->place = e->is_refused = 0;
+  e->place = 0;
+  // A node that is only starting or restarting is listening before the backoff reaches its limit.
+  set_trouble(e, e->rules.until == 0 && e->pause >= 1000 * MS ? ENOENT : 0);
   try_later(e, now);
-  if (e->rules.until == 0) {
+  if (e->rules.until != 0) return;
+  if (e->runner[0] == '\0') {
     snprintf(e->rules.why, line_max, "no node is listening on %s; start one with `duckduckgoose`",
              e->places[0]);
+  } else {
+    snprintf(e->rules.why, line_max,
+             "this program joined service %s, but its runner is for service %s, and no node is "
+             "listening on %s; join the name that the runner has in --name",
+             e->rules.name, e->runner, e->places[0]);
   }
 }
 
@@ -398,8 +412,8 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   const char* const versions = value_of(line, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
   if (!is_known) strcpy(e->rules.why, "the duckduckgoose library is too old for the local node");
-  e->is_refused = !is_known || copy_text(line, "refused", e->rules.why);
-  if (e->is_refused) {
+  set_trouble(e, !is_known || copy_text(line, "refused", e->rules.why) ? EACCES : 0);
+  if (e->trouble != 0) {
     e->rules.has_news = 1;
     hang_up(e, now + 5000 * MS);
     return;
@@ -471,7 +485,7 @@ static void in_child(void) {
     hang_up(e, NEVER);
     end_turn(&e->rules);
     strcpy(e->rules.why, "this election belongs to the parent process; join again after fork()");
-    e->good_until = e->kills = 0;
+    e->good_until = e->kills = e->trouble = 0;
     e->is_inherited = 1;
     // Put a new eventfd behind ddg_fd(), so that the child cannot consume the parent's wake-ups.
     close(e->poked);
@@ -501,7 +515,9 @@ static int find_places(ddg_election* e, const char* where) {
                  {"HOME", "/.local/state/duckduckgoose/", "/runners.sock"}};
   const char* const its = getenv("DUCK_NAME");
   if (where != NULL && strcmp(where, "memory") == 0) return 1;
-  if (where == NULL && its != NULL && strcmp(its, e->rules.name) == 0) where = getenv("DUCK_LINE");
+  const char* const line = where == NULL && its != NULL ? getenv("DUCK_LINE") : NULL;
+  if (line != NULL && strcmp(its, e->rules.name) == 0) where = line;
+  if (line != NULL && where == NULL) snprintf(e->runner, sizeof e->runner, "%s", its);
   if (where == NULL) where = getenv("DUCK_PORT");
   if (where == NULL) where = "4001";
   if (*where == '/') return (size_t)snprintf(e->places[0], path_max, "%s", where) < path_max;
@@ -732,7 +748,7 @@ size_t ddg_why(ddg_election* e, char* text, size_t size) {
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
   const int length = snprintf(text, size, "%s", why);
-  if (e->is_refused) errno = EACCES;
+  if (e->trouble != 0) errno = e->trouble;
   end(e);
   return (size_t)length;
 }

@@ -94,9 +94,10 @@ void ddg_wake(ddg_election* election);
  *
  * ddg_why(): a human-readable reason why there is no turn, or why it is ending. It is empty only
  * while the work can continue. Sets errno to EACCES if the node rejects this program, for example
- * because of the user it runs as.
+ * because of the user it runs as, and to ENOENT if no node has been reachable for 1.5 s.
  *
- * ddg_goose(): the node whose machine holds the name, such as "b:4001". Empty: unknown. */
+ * ddg_goose(): the node whose machine holds the name, such as "b:4001". With an external
+ * store, it is the machine's name. Empty: unknown. */
 size_t ddg_why(ddg_election* election, char* text, size_t size);
 size_t ddg_goose(ddg_election* election, char* text, size_t size);
 

@@ -26,6 +26,8 @@ from typing import AsyncIterator, Callable, Iterator, Optional, Union
 
 _INT_MAX = 2**31 - 1
 _GENERATORS = 0x20 | 0x200  # inspect.CO_GENERATOR and CO_ASYNC_GENERATOR
+_WARNINGS = {errno.EACCES: "the local node rejected the request for service %s: %s; retrying",
+             errno.ENOENT: "cannot request service %s: %s; retrying"}
 
 
 class _Options(ctypes.Structure):
@@ -268,7 +270,8 @@ class Election:
         self._handle: Optional[_Handle] = _Handle(pointer)  # None once the election is closed.
         self.turn: Optional[Turn] = None
         self._name = name
-        self._is_woken = self._has_logged_refusal = False
+        self._is_woken = False
+        self._trouble = 0  # The errno of the last ddg_why().
         self._process = os.getpid()
 
     def close(self) -> None:
@@ -334,21 +337,18 @@ class Election:
                 handle.stopped(handle.token.value)
                 _library.ddg_wake(handle)  # ddg_wait() might have consumed another wait's wake-up
                 turn = self.turn = None
-            if not turn and not self._has_logged_refusal:
-                self._log_refusal()
+            self._log_trouble()
             return turn
         finally:
             del handle  # as in _call()
 
-    def _log_refusal(self) -> None:
+    def _log_trouble(self) -> None:
         """Without this warning a `for` loop would wait indefinitely and print nothing."""
         ctypes.set_errno(0)
         why = self.why()
-        if ctypes.get_errno() == errno.EACCES:
-            self._has_logged_refusal = True
-            logging.getLogger("duckduckgoose").warning(
-                "the local node rejected the request for service %s: %s; retrying",
-                self._name, why)
+        before, self._trouble = self._trouble, ctypes.get_errno()
+        if self._trouble != before and self._trouble in _WARNINGS:
+            logging.getLogger("duckduckgoose").warning(_WARNINGS[self._trouble], self._name, why)
 
     def wake(self) -> None:
         self._is_woken = True

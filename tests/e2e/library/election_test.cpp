@@ -207,6 +207,17 @@ TEST(Election, reads_the_name_and_socket_from_the_runners_environment) {
   unsetenv("DUCK_NAME");
 }
 
+TEST(Election, does_not_use_the_runner_of_another_service_and_names_both) {
+  const FakeNode runner{1000};
+  setenv("DUCK_LINE", runner.options().where, 1);
+  setenv("DUCK_NAME", "mail", 1);
+  setenv("DUCK_PORT", "/nowhere.sock", 1);
+  const Election scheduler{"scheduler"};
+  for (const char* it : {"DUCK_LINE", "DUCK_NAME", "DUCK_PORT"}) unsetenv(it);
+  EXPECT_TRUE(scheduler.why().contains("service scheduler, but its runner is for service mail"))
+      << scheduler.why();
+}
+
 TEST(Election, wait_does_not_return_a_second_turn_while_one_is_in_progress) {
   Election mail{"mail", in_memory()};
   const auto turn = mail.wait_for(limit);

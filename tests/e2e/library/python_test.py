@@ -375,6 +375,19 @@ class Refusal(unittest.TestCase):
         warning, = log.output
         self.assertRegex(warning, "^WARNING:.* mail: user 1000 is not allowed; retrying$")
 
+    def test_missing_node_is_logged_once_and_wait_retries(self):
+        self.node.close()
+        results = []
+        with self.assertLogs("duckduckgoose") as log:
+            with duckduckgoose.join("mail", self.node.path, kill=False) as mail:
+                threading.Thread(target=lambda: results.append(mail.wait()), daemon=True).start()
+                until("the wait logs a warning", lambda: log.output)
+                self.assertIsNone(mail.wait(0))
+                self.addCleanup(FakeSocketNode(self.node.path, token=7).close)
+                until("the wait returns a turn", lambda: any(results))
+        warning, = log.output
+        self.assertRegex(warning, f"^WARNING:.* mail: no node is listening on {self.node.path};")
+
     def test_waiting_as_a_spare_does_not_log_a_warning(self):
         self.node.token = None
         with self.assertNoLogs("duckduckgoose"), duckduckgoose.join("mail", self.node.path) as mail:
