@@ -194,7 +194,9 @@ static void read_line(struct rules* r, int64_t now, const char* line) {
   if (strcmp(text, "call") == 0) r->ask_at = 0;
   if (strcmp(text, "answer") != 0 || number_in(line, "number") != (int64_t)r->number) return;
   if (r->until == 0) copy_text(line, "why", r->why);
-  if (copy_text(line, "goose", text) && strcmp(text, r->goose) != 0) {
+  text[0] = '\0';  // A reason without a `goose` means that no machine is known to hold the name.
+  const int is_told = copy_text(line, "goose", text) || value_of(line, "why") != NULL;
+  if (is_told && strcmp(text, r->goose) != 0) {
     strcpy(r->goose, text);
     r->has_news = 1;
   }

@@ -49,14 +49,17 @@ void LibraryChannel::on_line(net::LocalConnection* from, std::string_view text) 
   if (const auto* const request = std::get_if<names::RunnerRequest>(&*message);
       request && from == program_)
     on_request(*request);
-  if (!std::holds_alternative<names::RunnerHello>(*message)) return;
+  const auto* const joins = std::get_if<names::RunnerHello>(&*message);
+  if (joins == nullptr) return;
   names::NodeHello hello{.version = std::string{datadir::program_version}};
-  const bool is_taken = program_ != nullptr || may_work_;
-  if (is_taken) {
+  if (joins->name != name_) {
+    hello.refused =
+        "this program joined service " + joins->name + ", but its runner is for service " + name_;
+  } else if (program_ != nullptr || may_work_) {
     hello.refused = "another process started by this command has already called ddg_join()";
   }
   from->send(wire::encode_line(hello));
-  if (is_taken) return;
+  if (hello.refused) return;
   program_ = from;
   if (must_stop_) finish_hook(true);
 }
@@ -79,13 +82,25 @@ void LibraryChannel::on_request(const names::RunnerRequest& request) {
     response.promise = lease_source_.promise();
     response.cluster_id = ClusterId{turn_token_->value};  // so no token is rejected as too low
     response.end = must_stop_;
+  } else {
+    response.why = why_no_turn();
   }
+  response.goose = lease_source_.holder();
   program_->send(wire::encode_line(response));
   // The program's next request shows whether it has started.
   if (may_work_ && !works) program_->send(wire::encode_line(names::RunnerWakeup{}));
   if (!must_stop_ && has_ended) lease_source_.give_back(ReleaseReason::command_ended, {});
   if (must_stop_ ? !may_work_ : works || has_ended) return finish_hook(true);
   if (request.is == names::ClaimState::over) finish_hook(false);
+}
+
+/// A store's error can be of any length, but the response must fit on one line.
+std::string LibraryChannel::why_no_turn() const {
+  constexpr std::size_t bytes_max = 512;
+  if (const std::string trouble = lease_source_.trouble(); !trouble.empty())
+    return trouble.substr(0, bytes_max);
+  const std::string holder = lease_source_.holder();
+  return holder.empty() ? lease_source_.waiting_text() : name_ + " is on " + holder;
 }
 
 void LibraryChannel::on_hook(net::LocalConnection* from, std::string_view text) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "names/runner_protocol.hpp"
 #include "net/local.hpp"
@@ -24,9 +25,13 @@ namespace duckduckgoose::runner {
 /// the same socket.
 class LibraryChannel {
  public:
-  /// `lease_source` must outlive this object.
-  LibraryChannel(net::Loop& loop, RunnerLeaseSource& lease_source, const std::string& path)
-      : loop_{loop}, lease_source_{lease_source}, path_{std::filesystem::absolute(path)} {}
+  /// `lease_source` must outlive this object. `name` is the service whose lease it obtains.
+  LibraryChannel(net::Loop& loop, RunnerLeaseSource& lease_source, std::string name,
+                 const std::string& path)
+      : loop_{loop},
+        lease_source_{lease_source},
+        name_{std::move(name)},
+        path_{std::filesystem::absolute(path)} {}
 
   /// Returns an error message, or an empty string on success.
   std::string listen();
@@ -40,6 +45,7 @@ class LibraryChannel {
  private:
   void on_line(net::LocalConnection* from, std::string_view text);
   void on_request(const names::RunnerRequest& request);
+  [[nodiscard]] std::string why_no_turn() const;
   void on_hook(net::LocalConnection* from, std::string_view text);
   void respond_without_program();
   void finish_hook(bool ok);
@@ -47,6 +53,7 @@ class LibraryChannel {
 
   net::Loop& loop_;
   RunnerLeaseSource& lease_source_;
+  std::string name_;
   std::string path_;
   std::unique_ptr<net::LocalServer> server_;
   /// All open connections: `program_`, `hook_`, and those that have not sent a message yet.

@@ -26,6 +26,10 @@ Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, pr
 /// How often a runner asks again while its node refuses the virtual IP.
 constexpr Duration vip_retry_delay = std::chrono::milliseconds{250};
 
+/// How often a spare asks which machine has the name, if its command uses the library. A program
+/// without a runner asks just as often.
+constexpr Duration holder_interval = std::chrono::seconds{2};
+
 /// A machine with more lapses than this within `lapse_window` does not get its service back.
 constexpr std::size_t lapses_tolerated = 2;
 constexpr Duration lapse_window = std::chrono::minutes{10};
@@ -147,6 +151,7 @@ void NameLeaseSource::send_request() {
 /// after a failure, and still requests the name as a last resort.
 void NameLeaseSource::request_or_decline() {
   const bool declines = turn_.aside_until() == Instant::max();
+  if (declines || lease_state_.until()) holder_.clear();
   lease_state_.set_state(declines ? names::ClaimState::over : names::ClaimState::waits);
   send_request();
 }
@@ -167,6 +172,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (response.number == request_number_) standing_.vip_refusal = response.vip_refused;
   was_vip_refused_ = was_vip_refused_ || !standing_.vip_refusal.empty();
   standing_.is_disabled = response.disabled;
+  if (!response.why.empty()) holder_ = response.goose;
   if (response.superseded) supersede();
   const Duration promise_before = promise();
   lease_state_.on_response(response);
@@ -174,6 +180,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   const auto until = lease_state_.until();
   if (until && !has_lease()) {
     cluster_ = response.cluster_id;
+    holder_.clear();  // The node's second response names this machine.
     standing_.has_lapsed = false;
     is_after_lapse_ = response.after_lapse;
     // If the previous holder timed out, it might have been using the shorter of the two promises,
@@ -214,7 +221,8 @@ void NameLeaseSource::send(const Turn::Effects& effects) {
   if (it == offer) await_successor(offer_timeout(promise()));
 }
 
-/// A runner that is only waiting needs no timer, because its node sends it a RunnerWakeup.
+/// A runner that is only waiting needs no timer to get the name, because its node sends it a
+/// RunnerWakeup.
 void NameLeaseSource::arm_timer() {
   node_.set_fast_reconnect(has_lease());
   timer_.cancel();
@@ -230,6 +238,8 @@ void NameLeaseSource::arm_timer() {
   } else if (now < failed_until_) {
     at = failed_until_;
   }
+  if (settings_.uses_library && !lease_state_.until() && turn_.aside_until() != Instant::max())
+    at = std::min(at.value_or(Instant::max()), now + holder_interval);
   if (at)
     timer_ = loop_.timer_at(*at, [this] { has_lease() ? send_request() : request_or_decline(); });
 }
@@ -254,6 +264,10 @@ std::string NameLeaseSource::trouble() const {
   return node_.is_connected() ? ""
                               : "waiting for the local node (" + settings_.node +
                                     "); start it with " + settings_.how_to_start_node;
+}
+
+std::string NameLeaseSource::holder() const {
+  return has_lease() || node_.is_connected() ? holder_ : "";
 }
 
 void NameLeaseSource::add_facts(StateFacts& facts) const {

@@ -38,6 +38,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   }
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
+  [[nodiscard]] std::string holder() const override;
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
   void set_carrier(names::CarrierState carrier) override;
@@ -63,6 +64,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   LocalNodeConnection node_;
   std::optional<names::NodeHello> node_hello_;  ///< The node's last hello, if any.
   std::string refusal_;         ///< Why the node refuses this runner. Empty: it does not.
+  std::string holder_;          ///< The last RunnerResponse::goose. Empty: unknown.
   names::Report last_report_;   ///< The last report sent to the node.
   names::RunnerNotice notice_;  ///< The node's last notice.
   /// Builds the requests and computes the lease from the responses.

@@ -129,7 +129,7 @@ void RunnerProcess::warn_if_failed(const os::RunDirectory::Result& result) {
 void RunnerProcess::start_components() {
   if (settings_.record_units) warn_if_failed(settings_.record_units());
   if (settings_.uses_library) {
-    library_.emplace(loop_, *lease_source_, directory_->path() + "/line");
+    library_.emplace(loop_, *lease_source_, settings_.name, directory_->path() + "/line");
     if (const auto why = library_->listen(); !why.empty()) return exit_with({exit_code::disk, why});
   }
   if (!settings_.start_socket.empty()) {

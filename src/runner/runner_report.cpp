@@ -21,7 +21,8 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     }
     if (const auto* const stayed = supervisor.stand_aside().recent_retry(now)) return stayed->why();
   } else if (facts.waits_for_library) {
-    return "the command has not called ddg_join() yet; if it does not use the library, set "
+    return "the command has not called ddg_join() for service " + facts.settings.name +
+           " yet; it must join exactly that name or, if it does not use the library, you must set "
            "DUCK_ON_GOOSE and DUCK_ON_DUCK (to /bin/true if you need no hooks)";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
     if (std::string why = unit_stop_failure(facts.settings); !why.empty()) return why;

@@ -1,4 +1,4 @@
-"""Tests the library in a 32-bit program, and the CLI with mixed-case service names."""
+"""Tests a 32-bit program, what a program learns from its runner, and mixed-case service names."""
 
 import os
 import pathlib
@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 
-from tests.support import ROOT, harness
+from tests.support import ROOT, fake_store, harness
 from tests.support.library_fixture import SOURCES, WorkersTest
 
 
@@ -29,6 +29,54 @@ class Programs(WorkersTest):
         self.assertEqual(worker.until_line("begin"), "begin 1")
         node.kill()
         self.assertEqual(worker.until_line("ended"), "ended 137")
+
+
+class UnderRunner(WorkersTest):
+    PROGRAM = """if True:
+        import duckduckgoose, os
+        election = duckduckgoose.join(os.environ["DUCK_NAME"])
+        while not election.wait(0.1):
+            print(f"spare [{election.goose()}] {election.why()}", flush=True)
+        print(f"active [{election.goose()}]", flush=True)
+        election.turn.sleep(1000)"""
+
+    def warm(self, node, *options):
+        self.name = f"mail-{node.port}"
+        self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{self.name}", ignore_errors=True)
+        runner = self.worker(node, harness.PROGRAM, "run", "--warm", "--name", self.name, *options,
+                             "--", sys.executable, "-B", "-c", self.PROGRAM)
+        self.addCleanup(runner.stop)
+        return runner
+
+    def test_spare_follows_the_holder_of_a_lease_record(self):
+        elector = fake_store.in_a_file(self.folder)
+        record, new = (pathlib.Path(self.folder, it) for it in ("store.sh.record", "new"))
+        record.write_text(fake_store.held_record("a", 8))
+        spare = self.warm(self.node(), "--elector", elector, "--lease", "5s")
+        spare.until_line(f"spare [a] {self.name} is on a")
+        new.write_text(fake_store.held_record("b", 9))
+        new.replace(record)
+        spare.until_line(f"spare [b] {self.name} is on b")
+
+    def test_spare_follows_the_holder_in_a_cluster(self):
+        a, b, c = self.cluster_for_services()
+
+        def start(node):
+            return self.worker(node, sys.executable, "-B", "-c", f"""if True:
+                import duckduckgoose
+                for turn in duckduckgoose.join("mail-{c.port}"):
+                    print("begin", flush=True)
+                    turn.sleep(1000)""")
+        start(a).until_line("begin")
+        start(b)
+        spare = self.warm(c)
+        spare.until_line(f"spare [{a.address}] {self.name} is on {a.address}")
+        harness.until("the service has two spares",
+                      lambda: len(self.ask(a, "/names")["names"][0]["waiting"]) == 2)
+        self.assertEqual(a.command("handover", "--name", self.name, "--to", b.address)[0], 0)
+        spare.until_line(f"spare [{b.address}] {self.name} is on {b.address}")
+        self.assertEqual(a.command("handover", "--name", self.name, "--to", c.address)[0], 0)
+        self.assertEqual(spare.until_line("active"), f"active [{c.address}]")
 
 
 class Capitals(WorkersTest):

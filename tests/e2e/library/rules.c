@@ -56,6 +56,7 @@ int64_t rules_good_until(const struct rules* r) { return good_until(r); }
 int64_t rules_over_at(const struct rules* r) { return over_at(r); }
 uint64_t rules_token(const struct rules* r) { return r->token; }
 const char* rules_why(const struct rules* r) { return r->why; }
+const char* rules_goose(const struct rules* r) { return r->goose; }
 
 void rules_hear(const char* line) {
   ddg_election* const e = calloc(1, sizeof *e);

@@ -17,6 +17,7 @@ int64_t rules_good_until(const struct rules*);
 int64_t rules_over_at(const struct rules*);
 uint64_t rules_token(const struct rules*);
 const char* rules_why(const struct rules*);
+const char* rules_goose(const struct rules*);
 void rules_hear(const char* line); /* Parses `line` as a node's first message. */
 
 /* These two functions use seconds. clocks_pass() advances the library's clocks: the hardware clock,

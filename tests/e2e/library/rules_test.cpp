@@ -110,6 +110,15 @@ TEST_F(LibraryAlone, releases_a_turn_that_the_program_does_not_accept_in_time) {
   EXPECT_TRUE(said("over")) << line.data();
 }
 
+TEST_F(LibraryAlone, forgets_the_holder_when_a_reason_names_none) {
+  request(0);
+  rules_read(its.get(), 1 * ms, R"({"type":"answer","number":1,"goose":"b:4001","why":"b"})", 0);
+  rules_read(its.get(), 2 * ms, R"({"type":"answer","number":1})", 0);
+  EXPECT_STREQ(rules_goose(its.get()), "b:4001");
+  rules_read(its.get(), 3 * ms, R"({"type":"answer","number":1,"why":"mail is disabled"})", 0);
+  EXPECT_STREQ(rules_goose(its.get()), "");
+}
+
 TEST_F(LibraryAlone, handles_unknown_keys_escaped_strings_and_truncated_lines) {
   request(0);
   const std::string more = R"({ "new" : {"token": 1, "list": ["}", "\"type\":", "\\"]}, "type" : )"
