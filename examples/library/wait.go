@@ -110,10 +110,11 @@ func (h *holder) talk(hello object) {
 }
 
 func main() {
+	name := os.Args[1]
 	run := make([]byte, 16)
 	rand.Read(run)
 	hello := object{"type": "runner", "protocol": []int{1, 1}, "version": "wait.go",
-		"run": fmt.Sprintf("%x", run), "name": os.Args[1], "priority": 100}
+		"run": fmt.Sprintf("%x", run), "name": name, "priority": 100}
 	port := os.Getenv("DUCK_PORT")
 	if port == "" {
 		port = "4001"
@@ -121,13 +122,26 @@ func main() {
 	paths := []string{"/run/duckduckgoose/" + port + ".sock",
 		os.Getenv("XDG_RUNTIME_DIR") + "/duckduckgoose/" + port + ".sock",
 		os.Getenv("DUCK_DATA") + "/runners.sock"}
+	hint := "start one with `duckduckgoose`"
+	// `run --warm` provides a socket, but only for the service whose lease it holds.
+	if line, its := os.Getenv("DUCK_LINE"), os.Getenv("DUCK_NAME"); line != "" && its == name {
+		paths = []string{line}
+	} else if line != "" {
+		hint = "this program's runner is for service " + its
+	}
+	failures := 0
 	for h := (&holder{}); ; time.Sleep(20 * time.Millisecond) {
 		for _, path := range paths {
 			if line, err := net.Dial("unix", path); err == nil {
 				h.line = line
 				h.talk(hello)
+				failures = 0
 				break
 			}
+		}
+		if failures++; failures == 75 {
+			fmt.Fprintf(os.Stderr, "cannot request service %s: no node is listening on %s; %s\n",
+				name, paths[0], hint)
 		}
 	}
 }

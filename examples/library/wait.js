@@ -4,9 +4,13 @@ const net = require("net");
 
 const name = process.argv[2] || "mail";
 const port = process.env.DUCK_PORT || 4001;
-const paths = [process.env.DUCK_LINE, `/run/duckduckgoose/${port}.sock`,
+// `run --warm` provides a socket, but only for the service whose lease it holds.
+const { DUCK_LINE, DUCK_NAME } = process.env;
+const paths = DUCK_LINE && DUCK_NAME === name ? [DUCK_LINE] : [`/run/duckduckgoose/${port}.sock`,
   `${process.env.XDG_RUNTIME_DIR}/duckduckgoose/${port}.sock`,
-  `${process.env.DUCK_DATA}/runners.sock`].filter(Boolean);
+  `${process.env.DUCK_DATA}/runners.sock`];
+const hint = DUCK_LINE && DUCK_NAME !== name ? `this program's runner is for service ${DUCK_NAME}`
+  : "start one with `duckduckgoose`";
 const run = require("crypto").randomBytes(16).toString("hex");
 
 const now = () => Number(process.hrtime.bigint() / 1000n); // Microseconds.
@@ -16,6 +20,7 @@ let askedAt = 0; // When that request was sent.
 let last = {}; // The fencing token and cluster id of the last turn.
 let until = 0; // When our lease expires, or 0 without a lease.
 let timer = null;
+let failures = 0; // Consecutive attempts to connect that have failed.
 
 function say(words) {
   if (line) line.write(JSON.stringify(words) + "\n");
@@ -75,6 +80,10 @@ function connect(index = 0) {
   socket.on("error", () => {}); // A "close" event always follows.
   socket.on("close", () => {
     const next = line === socket ? 0 : (index + 1) % paths.length;
+    failures = line === socket ? 0 : failures + 1;
+    if (failures === 75) {
+      console.error(`cannot request service ${name}: no node is listening on ${paths[0]}; ${hint}`);
+    }
     line = null;
     setTimeout(connect, 20, next);
   });
