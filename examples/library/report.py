@@ -1,4 +1,4 @@
-"""Writes a report on the first machine that gets a turn, then exits."""
+"""Waits for a turn, writes a report and exits. Every replica writes one, one at a time."""
 
 import duckduckgoose
 

@@ -22,7 +22,9 @@ void stop(int) {
 
 int main() {
   std::signal(SIGTERM, stop);
-  while (auto turn = mail.wait()) {
-    while (turn->goes_on() && !stops) send_one_mail(turn->token());
+  while (!stops) {
+    auto turn = mail.wait_for(std::chrono::seconds{10});
+    if (!turn && !stops) std::cerr << "waiting: " << mail.why() << std::endl;
+    while (turn && turn->goes_on() && !stops) send_one_mail(turn->token());
   }
 }

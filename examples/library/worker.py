@@ -1,5 +1,6 @@
-"""Sends mail from one machine at a time."""
+"""Sends mail from one machine at a time. SIGTERM hands the service over to the next machine."""
 
+import signal
 import time
 
 import duckduckgoose
@@ -10,6 +11,15 @@ def send_one_mail(token: int) -> None:
     time.sleep(0.1)
 
 
-for turn in duckduckgoose.join("mail"):
-    while turn.goes_on():
-        send_one_mail(turn.token)
+def stop(*_: object) -> None:
+    global stopping
+    stopping = True
+    election.wake()  # Not close(): a mail might be half sent.
+
+
+stopping = False
+with duckduckgoose.join("mail") as election:
+    signal.signal(signal.SIGTERM, stop)
+    for turn in election:
+        while turn.goes_on() and not stopping:
+            send_one_mail(turn.token)

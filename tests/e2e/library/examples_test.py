@@ -1,5 +1,6 @@
 """Compiles the library's examples and runs them against real nodes."""
 
+import os
 import pathlib
 import re
 import shutil
@@ -8,7 +9,7 @@ import subprocess
 import sys
 import unittest
 
-from tests.support import ROOT, harness
+from tests.support import ROOT, fake_store, harness
 from tests.support.library_fixture import WorkersTest, library_folder
 
 EXAMPLES = ROOT / "examples/library"
@@ -49,7 +50,31 @@ class Examples(WorkersTest):
         self.check_turns(self.compiled("event_loop"), "leading with token")
 
     def test_python_worker_hands_over_on_sigterm(self):
-        self.check_turns(self.script("worker.py"), "sending mail")
+        self.assertEqual(self.check_turns(self.script("worker.py"), "sending mail"), 0)
+
+    def test_cancelled_asyncio_worker_keeps_its_turn_until_its_thread_ends(self):
+        program = f"""if True:
+            import asyncio, duckduckgoose, runpy, threading
+            run, asyncio.run = asyncio.run, lambda main: main.close()
+            lead = runpy.run_path({str(EXAMPLES / "async_worker.py")!r})["lead"]
+            join, began, may_end = duckduckgoose.join, threading.Event(), threading.Event()
+            duckduckgoose.join = lambda name: join(name, "memory")
+            lead.__globals__["send_digest"] = lambda _: (began.set(), may_end.wait())
+            async def main():
+                task = asyncio.create_task(lead())
+                await asyncio.to_thread(began.wait)
+                spare = duckduckgoose.join("digest")
+                for _ in range(20):
+                    for it in asyncio.all_tasks() - {{asyncio.current_task()}}:
+                        it.cancel()  # asyncio.run() does the same when it exits.
+                    await asyncio.sleep(0)
+                early = spare.wait(0)
+                may_end.set()
+                await asyncio.wait([task])
+                print("result", early, task.cancelled(), bool(spare.wait(0)))
+            run(main())"""
+        worker = self.worker(self.node(), sys.executable, "-B", "-c", program)
+        self.assertEqual(worker.until_line("result"), "result None True True")
 
     def test_unit_test_example_passes(self):
         program = self.worker(self.node(), *self.compiled("lost_name"))
@@ -71,6 +96,31 @@ class Examples(WorkersTest):
                           lambda: self.ask(nodes[0], "/names")["names"][0]["waiting"])
             self.assertEqual(nodes[0].command("handover", "--name", "mail")[0], 0)
             to.until_line(start, times)
+        self.check_under_runner(*command, "mail")
+
+    def warm(self, name, *command):
+        """Runs `command` under a runner for `name` with a store of its own, and without a node."""
+        node = self.node()
+        os.mkdir(node.data)
+        runner = self.worker(node, "env", "-u", "DUCK_PORT", harness.PROGRAM, "run", "--warm",
+                             "--name", name, "--elector", fake_store.in_a_file(node.data), "--",
+                             "env", f"DUCK_PORT={node.port}", *command)
+        self.addCleanup(runner.stop)
+        return runner
+
+    def check_under_runner(self, *command):
+        """Checks that a client for "mail" uses the socket of that service's runner only."""
+        other = self.warm("scheduler", *command)
+        self.warm("mail", *command).until_line("starting with token")
+        self.assertRegex(other.until_line("cannot request"), "service mail: .* service scheduler$")
+        self.assertEqual(other.lines("starting with token"), [])
+
+    def test_runner_refuses_a_program_that_joins_another_service_on_its_socket(self):
+        runner = self.warm("scheduler", sys.executable, "-B", "-c", """if True:
+            import duckduckgoose, os
+            duckduckgoose.join("mail", os.environ["DUCK_LINE"]).wait()""")
+        self.assert_says(runner, "joined service mail, but its runner is for service scheduler")
+        self.assert_says(runner, "has not called ddg_join() for service scheduler")
 
     @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
     def test_javascript_client_hands_over_and_takes_over(self):
@@ -88,7 +138,7 @@ class Examples(WorkersTest):
     def test_code_blocks_in_the_manual_match_the_example_files(self):
         files = "\n".join(it.read_text() for it in EXAMPLES.iterdir() if it.is_file())
         blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
-        self.assertEqual(len(blocks), 5)
+        self.assertEqual(len(blocks), 7)
         for block in blocks:
             self.assertIn(block, files)
 
