@@ -8,7 +8,7 @@ import threading
 import time
 
 SCRIPT = """#!/bin/bash
-exec 3<>/dev/tcp/127.0.0.1/PORT && (IFS='|' && echo "$*") >&3 || exit
+exec 3<>/dev/tcp/HOST/PORT && (IFS='|' && echo "$*") >&3 || exit
 [ "$1" != watch ] || exec cat <&3
 read -r record <&3 && echo "$record"
 """
@@ -38,10 +38,10 @@ class FakeStore(socketserver.ThreadingTCPServer):
     """Holds one lease record. Writes can be delayed or replayed, even after the client exits."""
     daemon_threads = True
 
-    def __init__(self, folder):
-        super().__init__(("127.0.0.1", 0), Request)
+    def __init__(self, folder, host="127.0.0.1"):
+        super().__init__((host, 0), Request)
         script = pathlib.Path(folder, "store.sh")
-        script.write_text(SCRIPT.replace("PORT", str(self.server_address[1])))
+        script.write_text(SCRIPT.replace("HOST/PORT", f"{host}/{self.server_address[1]}"))
         script.chmod(0o755)
         self.elector = f"script:{script}"
         self.record = "holder=,token=7,wait_ms=0,nonce=0000000000000001"

@@ -1,0 +1,381 @@
+"""examples/http: replicas beside their sidecars, with a mail API that looks for overlapping work.
+
+usage: http_test.py PROGRAM [CLASS]
+"""
+
+import contextlib
+import dataclasses
+import http.server
+import json
+import pathlib
+import queue
+import select
+import shutil
+import signal
+import subprocess
+import threading
+import time
+import unittest
+
+from tests.support import CACHE, ROOT, harness, namespaces, overlap
+from tests.support.fake_store import FakeStore
+from tests.support.harness import until
+from tests.support.library_fixture import Worker
+from tests.support.observer import Observer
+from tests.support.probes import probe, until_probe
+from tests.support.runner_fixture import Runner
+
+EXAMPLES = ROOT / "examples/http"
+# A partition cuts a machine off from the lower half of the network, which has the other machines
+# and the store. The mail API stays reachable, or it could not see an overlap.
+LOWER_HALF, STORE_HOST, MAIL_HOST = "10.0.0.0/25", "10.0.0.100", "10.0.0.254"
+# The hold is much longer than a piece of work, so that the work ends in time on a busy machine.
+WORK_S, HOLD_MS, LEASE = 0.1, 2000, "8s"
+
+
+class Server(http.server.ThreadingHTTPServer):
+    """Calls respond(request) for each request, and sends the (status, body) that it returns."""
+
+    class Request(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            status, body = self.server.respond(self)
+            with contextlib.suppress(ConnectionError):
+                self.send_response(status)
+                self.end_headers()
+                self.wfile.write(body.encode())
+
+        do_POST = do_GET
+
+        def is_aborted_within(self, seconds):
+            return bool(select.select([self.connection], [], [], seconds)[0])
+
+        def log_message(self, *_):
+            pass
+
+    def __init__(self, respond):
+        super().__init__((MAIL_HOST, 0), self.Request)
+        self.respond, self.url = respond, f"http://{MAIL_HOST}:{self.server_port}/"
+        threading.Thread(target=self.serve_forever, args=[harness.PAUSE], daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+
+class MailApi(Observer):
+    """Times each piece of work from its request until its response or abort, on its own clock."""
+
+    interval_s = 0.05
+
+    def __init__(self):
+        super().__init__()
+        self.work_s = WORK_S
+        self.lines, self.aborted, self._looked_at = [], [], 0
+
+    def respond(self, request):
+        token, host = int(request.headers["Fencing-Token"]), request.client_address[0]
+        self.lines.append(overlap.Line(token, host, 0, "start", time.monotonic_ns()))
+        if request.is_aborted_within(self.work_s):
+            self.aborted.append(token)
+        self.lines.append(overlap.Line(token, host, 0, "beat", time.monotonic_ns()))
+        return 200, ""
+
+    def look(self):
+        before, self._looked_at = self._looked_at, len(self.lines)
+        return self._looked_at > before
+
+    def violations(self):
+        return overlap.check(self.lines[:])
+
+    def tokens(self):
+        return [it.token for it in self.lines[:] if it.kind == "start"]
+
+
+@unittest.skipUnless(shutil.which("node"), "there is no Node.js")
+class JavaScript:
+    @staticmethod
+    def command():
+        return ["node", EXAMPLES / "worker.js"]
+
+
+@unittest.skipUnless(shutil.which("go"), "there is no Go")
+class Go:
+    def command(self):
+        program = pathlib.Path(self.folder, "worker")
+        if not program.exists():
+            subprocess.run(["go", "build", "-o", program, EXAMPLES / "worker.go"], check=True,
+                           env=harness.environment(GOCACHE=CACHE / "go", HOME=self.folder,
+                                                   GO111MODULE="off", CGO_ENABLED=0))
+        return [program]
+
+
+class ExampleTest(harness.ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.mail = self.enterContext(MailApi())
+        self.mail_url = self.enterContext(Server(self.mail.respond)).url
+
+    def start_example(self, application, status_url, **variables):
+        variables = {"HOLD_MS": HOLD_MS, "PERIOD_MS": 10} | variables
+        application.start_as(self.command(), PORT=application.port, STATUS_URL=status_url,
+                             MAIL_URL=self.mail_url, **variables)
+        until_probe(application, "/healthz", 200)
+        return application
+
+
+class Loop:
+    """One replica, whose sidecar is a fake that sends the responses that the test gives it."""
+
+    def start(self, *responses, **variables):
+        """Each response is a function of the request. After the last one, the replica is a duck."""
+        self.responses, self.asked = queue.SimpleQueue(), []
+        for it in responses:
+            self.responses.put(it)
+        sidecar = self.enterContext(Server(self.respond))
+        return self.start_example(self.node(Worker), sidecar.url, **variables)
+
+    def respond(self, request):
+        self.asked.append(request.path)
+        try:
+            return self.responses.get_nowait()(request)
+        except queue.Empty:
+            return 200, json.dumps({"mode": "duck", "token": 99, "held_for_ms": 0})
+
+    @staticmethod
+    def hold(token, held_for_ms=50_000, delay_s=0):
+        def respond(_):
+            time.sleep(delay_s)
+            return 200, json.dumps({"mode": "goose", "token": token, "held_for_ms": held_for_ms})
+        return respond
+
+    def until_asked(self, times):
+        until(f"the replica has asked for {times} holds", lambda: len(self.asked) >= times)
+
+    def test_works_only_within_a_hold_that_counts_from_before_the_request(self):
+        token = 2**53 - 1
+        self.start(self.hold(1, 0), self.hold(2, 200, delay_s=0.2), self.hold(token),
+                   HOLD_MS=50_000)
+        self.until_asked(6)
+        self.assertEqual(self.mail.tokens(), [token])
+        self.assertEqual(set(self.asked), {"/?hold=50000"})
+
+    def test_aborts_the_work_when_the_granted_hold_runs_out(self):
+        self.mail.work_s = 2 * harness.LIMIT
+        self.start(*[self.hold(1, 300)] * 200, HOLD_MS=2000 * harness.LIMIT)
+        until("the replica aborts its request to the mail API", lambda: self.mail.aborted)
+
+    def test_outlasts_a_broken_sidecar_without_flooding_the_log(self):
+        def silent(request):
+            request.is_aborted_within(2 * harness.LIMIT)
+            return 500, ""
+        began = time.monotonic()
+        replica = self.start(*[lambda _: (404, "no such service")] * 20, lambda _: (200, "<html>"),
+                             silent, *[self.hold(1)] * 50)
+        until("the replica works", self.mail.tokens)
+        self.assertIn(replica.words().count("cannot send mail"),
+                      range(1, 2 + int(time.monotonic() - began) // 10), replica.words())
+
+    def test_asks_for_no_hold_while_idle_and_drains_on_sigterm(self):
+        replica = self.start(self.hold(1), HOLD_MS=50_000, PERIOD_MS=3_600_000)
+        self.assert_says(replica, "sent mail with token 1")
+        replica.signal(signal.SIGTERM)
+        until_probe(replica, "/healthz", 503)
+        self.assertEqual(probe(replica, "/")[0], 200)
+        self.assertEqual(replica.wait(), 0)
+        self.assertEqual(len(self.asked), 1)
+
+
+@dataclasses.dataclass
+class Machine:
+    """A network namespace, and the processes in it."""
+    number: int
+    application: Worker = None
+    runner: Runner = None
+    node: harness.Node = None
+
+    @property
+    def host(self):
+        return f"10.0.0.{self.number}"
+
+    def place(self, process):
+        process.wrapper = "nsenter", f"--net=/run/netns/duck{self.number}"
+        process.address = f"{self.host}:{process.port}"
+        return process
+
+    @contextlib.contextmanager
+    def partitioned(self):
+        route = f"ip -n duck{self.number} route {{}} blackhole {LOWER_HALF}"
+        namespaces.do(route.format("add"))
+        try:
+            yield
+        finally:
+            namespaces.do(route.format("delete"))
+
+
+class Replicas:
+    """Three replicas. A subclass starts the nodes or the store, and says how to use them."""
+
+    def setUp(self):
+        super().setUp()
+        self.machines = [Machine(number) for number in (1, 2, 3)]
+        self.start_elector()
+        for it in self.machines:
+            it.application = it.place(self.node(Worker))
+            it.runner = it.place(self.node(Runner))
+            self.start_application(it)  # It has to do without its sidecar at first.
+            self.start_runner(it)
+
+    def start_application(self, machine):
+        port = (machine.node or machine.runner).port
+        self.start_example(machine.application, f"http://127.0.0.1:{port}/names/mail/status")
+
+    def start_runner(self, machine):
+        check = f"http://127.0.0.1:{machine.application.port}/healthz"
+        machine.runner.start_as(
+            [harness.PROGRAM, "run", "--name=mail", f"--health={check}", f"--ready={check}",
+             "--health-interval=200ms", "--health-timeout=10s", *self.runner_options(machine)],
+            DUCK_DATA=machine.runner.data)
+
+    def until_working(self, *machines):
+        """Waits for new work on one of the machines, and returns it. Fails on any overlap."""
+        hosts, known = {it.host: it for it in machines}, len(self.mail.lines)
+        working = until(f"one of {list(hosts)} sends mail", lambda: next(
+            (hosts.get(it.owner) for it in self.mail.lines[known:][-1:]), None))
+        self.mail.verify()
+        return working
+
+    def others(self, machine):
+        return [it for it in self.machines if it is not machine]
+
+    def hand_over(self, active):
+        until("`handover` succeeds",
+              lambda: harness.call("handover", "--name=mail", *self.client_options())[0] == 0)
+        return self.until_working(*self.others(active))
+
+    def restart_sidecars(self, active):
+        for it in *self.others(active), active:
+            self.assertEqual(it.runner.stop(), 0)
+        token = max(self.mail.tokens())
+        self.start_runner(active)
+        until("mail is sent with a newer token", lambda: max(self.mail.tokens()) > token)
+        for it in self.others(active):
+            self.start_runner(it)
+        return self.until_working(active)
+
+    def kill_applications(self, active):
+        """The health check must end the turn, and the readiness check must choose the successor."""
+        def turns_of(machine):
+            return machine.runner.words().count("mail is on this machine")
+
+        def unready(machine):
+            return machine.runner.words().count("(DUCK_READY) is failing")
+
+        dead, repaired = self.others(active)
+        for it in dead, repaired:
+            before = unready(it)
+            it.application.kill()
+            until(f"{it.host} is not ready", lambda it=it, count=before: unready(it) > count)
+        turns = turns_of(dead)
+        self.assertTrue(turns_of(active), "expected the log to show each turn")
+        active.application.kill()
+        self.assert_says(active.runner, "health check failed")
+        self.start_application(repaired)
+        self.until_working(repaired)
+        self.assertEqual(turns_of(dead), turns, "expected no turn beside a dead application")
+        for it in dead, active:
+            self.start_application(it)
+        return repaired
+
+    def partition(self, active):
+        with active.partitioned():
+            return self.until_working(*self.others(active))
+
+    def crash(self, active):
+        active.application.kill()
+        active.runner.crash()
+        if active.node:
+            active.node.kill()
+        self.machines.remove(active)
+        return self.until_working(*self.machines)
+
+    def test_work_moves_without_overlap_while_all_replicas_serve(self):
+        active = self.until_working(*self.machines)
+        for event in (self.hand_over, self.restart_sidecars, self.kill_applications,
+                      self.partition, self.crash):
+            active = event(active)
+            for it in self.machines:
+                self.assertEqual(probe(it.application, "/healthz")[0], 200, event.__name__)
+
+
+class WithNodes(Replicas):
+    class Node(harness.Node):
+        def start(self, *words, **variables):
+            if "DUCK_JOIN" not in variables:  # A node on the network never bootstraps unasked.
+                variables |= {"DUCK_JOIN": self.address, "DUCK_EXPECT": 1}
+            return super().start(*words, "--insecure", "--listen=0.0.0.0",
+                                 f"--advertise={self.address}", **variables)
+
+        def command(self, *words):
+            return super().command(*words, "--insecure")
+
+    def node(self, kind=None, port=None):
+        """Puts each node that the harness creates on its own machine."""
+        if kind:
+            return super().node(kind, port)
+        machine = next(it for it in self.machines if not it.node)
+        machine.node = machine.place(super().node(self.Node))
+        return machine.node
+
+    def start_elector(self):
+        self.cluster_for_services()
+
+    @staticmethod
+    def runner_options(machine):
+        return [f"--port={machine.node.port}"]
+
+    def client_options(self):
+        return "--insecure", f"--node={self.machines[0].node.address}"
+
+
+class WithStore(Replicas):
+    def start_elector(self):
+        self.store = FakeStore(self.folder, STORE_HOST)
+
+    def runner_options(self, machine):
+        return *self.client_options(), f"--lease={LEASE}", f"--probe-port={machine.runner.port}"
+
+    def client_options(self):
+        return [f"--elector={self.store.elector}"]
+
+
+class JavaScriptLoop(Loop, JavaScript, ExampleTest):
+    pass
+
+
+class JavaScriptWithNodes(WithNodes, JavaScript, ExampleTest):
+    pass
+
+
+class JavaScriptWithStore(WithStore, JavaScript, ExampleTest):
+    pass
+
+
+class GoLoop(Loop, Go, ExampleTest):
+    pass
+
+
+class GoWithNodes(WithNodes, Go, ExampleTest):
+    pass
+
+
+class GoWithStore(WithStore, Go, ExampleTest):
+    pass
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    namespaces.do(f"ip address add {STORE_HOST}/24 dev net0")
+    # With reverse-path filtering, a blackhole route drops incoming packets too.
+    for number in 1, 2, 3:
+        namespaces.do(f"ip netns exec duck{number} sysctl net.ipv4.conf.all.rp_filter=1")
+    harness.main()
