@@ -126,8 +126,9 @@ class Page(unittest.TestCase):
 
     def test_examples_set_only_variables_that_exist(self):
         known = set(re.findall(r"DUCK_[A-Z_]+", help_of("run")))
-        for name in ("kubernetes.yml", "kubernetes-lease.yml", "kubernetes-service.yml", "run.conf",
-                     "vip.conf", "duckduckgoose.service"):
+        for name in ("kubernetes.yml", "kubernetes-lease.yml", "kubernetes-service.yml",
+                     "kubernetes-sidecar-lease.yml", "kubernetes-sidecar-node.yml", "compose.yml",
+                     "run.conf", "vip.conf", "duckduckgoose.service"):
             text = (ROOT / "packaging" / name).read_text(encoding="utf-8")
             self.assertEqual(set(re.findall(r"DUCK_[A-Z_]+", text)) - known, set(), name)
 

@@ -117,12 +117,13 @@ class Pods(RunTest):
         self.until_published(2)
 
     def test_manifests_satisfy_the_restricted_pod_security_profile(self):
-        SERVER.kubectl("create", "namespace", "strict")
-        SERVER.kubectl("label", "namespace", "strict", "pod-security.kubernetes.io/warn=restricted")
-        for name in "kubernetes.yml", "kubernetes-lease.yml":
+        for name in ("kubernetes", "kubernetes-lease", "kubernetes-sidecar-lease",
+                     "kubernetes-sidecar-node"):
+            SERVER.kubectl("create", "namespace", name)
+            SERVER.kubectl("label", "namespace", name, "pod-security.kubernetes.io/warn=restricted")
             self.assertIn("created", SERVER.kubectl(
-                "apply", "--namespace=strict", "--warnings-as-errors",
-                f"--filename={api_server.ROOT}/packaging/{name}"))
+                "apply", f"--namespace={name}", "--warnings-as-errors",
+                f"--filename={api_server.ROOT}/packaging/{name}.yml"))
 
 
 if __name__ == "__main__":
