@@ -20,7 +20,7 @@ ProcessExit run(const Settings& settings) {
     Log{settings.log}.info(
         "memory",
         "cannot lock the binary in memory, so the node might stall under memory pressure: " +
-            kept.error() + "; set LimitMEMLOCK=infinity (`ulimit -l unlimited`)");
+            kept.error());
   }
   if (const auto warning = os::swap_warning()) Log{settings.log}.info("memory", *warning);
   net::Loop loop;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <ctime>
 #include <span>
 #include <string_view>
@@ -70,6 +71,14 @@ int keep_object(dl_phdr_info* object, std::size_t /*size*/, void* request) {
   return 0;
 }
 
+/// A pod has no systemd unit, and its manifest cannot set resource limits such as RLIMIT_MEMLOCK.
+bool is_in_pod() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+  return std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
+}
+
+constexpr const char* lift_limit_advice = "; set LimitMEMLOCK=infinity (`ulimit -l unlimited`)";
+
 }  // namespace
 
 void check_memory_locking() {
@@ -93,7 +102,8 @@ std::expected<void, std::string> lock_memory(bool uses_tls) {
   lock_used_memory();
   if (refusal == 0) return {};
   errno = refusal;
-  return std::unexpected{last_error("mlock")};
+  const std::string error = last_error("mlock");
+  return std::unexpected{is_in_pod() ? error : error + lift_limit_advice};
 }
 
 /// /proc/swaps has a heading, followed by one line for each swap area.
@@ -101,8 +111,9 @@ std::optional<std::string> swap_warning() {
   if (!has_failed_to_lock || std::ranges::count(read_pseudo_file("/proc/swaps"), '\n') < 2) {
     return std::nullopt;
   }
-  return "cannot lock memory on a machine with swap, so a command might run twice if the disk "
-         "stalls; set LimitMEMLOCK=infinity (`ulimit -l unlimited`), or turn off swap";
+  const std::string risk =
+      "cannot lock memory on a machine with swap, so a command might run twice if the disk stalls";
+  return is_in_pod() ? risk + "; turn off swap" : risk + lift_limit_advice + ", or turn off swap";
 }
 
 }  // namespace duckduckgoose::os

@@ -111,6 +111,14 @@ class Protection(RunnersTest):
                          "expected an unprivileged node not to lock its memory")
         self.assert_says(node, WARNING)
 
+    def test_node_advises_a_systemd_setting_except_in_a_pod(self):
+        self.fake_swap("/swap")
+        for pod, times in ((), 2), (("env", "KUBERNETES_SERVICE_HOST=127.0.0.1"), 0):
+            node = self.start(wrapper=(*pod, *CONTAINER, "prlimit", "--memlock=0"))
+            self.assert_says(node, WARNING)
+            self.assertIn("cannot lock the binary", node.words())
+            self.assertEqual(node.words().count("LimitMEMLOCK="), times, node.words())
+
     def test_note_appears_when_swap_is_turned_on(self):
         swaps = self.fake_swap()
         node = self.goose_of([self.start(wrapper=CONTAINER)])
