@@ -83,6 +83,15 @@ config::UppercasePolicy capitals_for(const ParsedCommand& call, const std::strin
                                                       : config::UppercasePolicy::refused;
 }
 
+/// A runner beside an application runs no command, and its container has no service file. Without
+/// one of these options, a missing file is more likely to be a mistake.
+bool is_sidecar(const ParsedCommand& call, const ServiceConfig& config,
+                const config::MachineAccess& machine) {
+  const bool serves_holds = config.elector && call.values.find(Opt::probe_port);
+  return (serves_holds || call.values.has_flag(Opt::health)) &&
+         !machine.service_files().contains(config.name);
+}
+
 bool is_local_url(const std::string& check) {
   const auto url = wire::parse_check_url(check);
   return url && net::is_loopback(url->address.host);
@@ -179,8 +188,8 @@ Expected<void> read_service(const ParsedCommand& call, const config::MachineAcce
     return can;
   if (auto can = check_options(call, config.elector.has_value()); !can) return can;
   if (call.program.empty() && !call.values.has_flag(Opt::unit)) {
-    if (auto can = try_assign(machine.read_service_file(config.name), config.file); !can)
-      return can;
+    auto can = try_assign(machine.read_service_file(config.name), config.file);
+    if (!can && !is_sidecar(call, config, machine)) return can;
   }
   const auto can = read_settings(call, machine, config);
   return can ? can : std::unexpected(with_place(can.error(), config.file));

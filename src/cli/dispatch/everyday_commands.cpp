@@ -128,7 +128,8 @@ const std::vector<Command> everyday_table{
          "With --name, run a service instead of starting a node. The command uses the local "
          "node (see --port) and waits until the service is assigned to this machine. A "
          "cluster can have many services, each active on one machine at a time. If you omit "
-         "CMD, /etc/duckduckgoose/names.d/NAME defines what to run.\n\n"
+         "CMD, /etc/duckduckgoose/names.d/NAME defines what to run. If there is no such file, "
+         "a runner with --health or --probe-port runs nothing, and acts as a sidecar.\n\n"
          "With --elector, no node is needed: a lease record in an external store determines "
          "which machine runs CMD. Two machines are enough.",
      .options = concat_options(

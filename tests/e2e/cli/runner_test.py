@@ -264,6 +264,14 @@ class Command(RunnerTest):
         self.assertEqual(runner.wait(), 7, runner.words())
         self.assertEqual(node.asks()[-1]["is"], "over")
 
+    def test_runner_without_a_command_needs_a_service_file_or_a_health_check(self):
+        self.assert_refused(harness.call("run", "--name", self.name, "--port", self.port),
+                            harness.CONFIGURATION, "no command to run")
+        node = self.fake_node()
+        runner = self.node(Runner, self.port).start_for(self.name, "--health=true", **self.home)
+        node.give(1001)
+        self.assert_says(runner, f"{self.name} is on this machine")
+
 
 class Warm(RunnerTest):
     """A warm command runs on every machine, and its hooks tell it when it is active."""
