@@ -55,6 +55,7 @@ TEST(Grace, note_appears_with_a_shorter_election_timeout_and_stays_until_the_nex
   EXPECT_THAT(it.report.notes, ElementsAre(HasSubstr("stays limited to 500ms until")));
   it.revoke();
   it.until([&] { return it.report.notes.empty(); });
+  it.told.end = false;
   it.give(8);
   it.until_runs();
   it.run_for(5s);
@@ -77,6 +78,20 @@ TEST(Grace, is_reported_with_a_takeover_delay_only_if_that_is_too_short) {
                                                      Not(HasSubstr("set DUCK_TAKEOVER_DELAY")))));
     }
   }
+}
+
+TEST(Grace, is_reported_despite_a_takeover_delay_if_the_command_uses_the_library) {
+  Machine it{[](auto& workload) {
+    workload.grace = 5s;
+    workload.takeover_delay = 5s;
+  }};
+  it.runner.kill_both();
+  it.runner.settings.uses_library = true;
+  it.runner.start();
+  it.give(7);
+  it.until_runs();
+  it.run_for(5s);
+  EXPECT_THAT(it.report.notes, ElementsAre(HasSubstr("DUCK_TAKEOVER_DELAY does not help")));
 }
 
 }  // namespace
