@@ -123,8 +123,10 @@ std::expected<void, std::string> renew_address(const VirtualAddress& address,
   return {};
 }
 
-std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& /*address*/,
+std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& address,
                                                          const AddressCache& /*cache*/) {
+  if (World::the().addresses.conflicting.contains(this_machine()))
+    return std::unexpected(address.text + " is already configured");
   return {};
 }
 

@@ -51,6 +51,8 @@ class Addresses {
   std::set<std::size_t> unconfigured;
   /// The machines on which os::renew_address() fails.
   std::set<std::size_t> cannot_add;
+  /// The machines on which os::check_no_local_conflict() fails.
+  std::set<std::size_t> conflicting;
   /// The machines on which os::AddressGuard::open() fails.
   std::set<std::size_t> cannot_open;
 

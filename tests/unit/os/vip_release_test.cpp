@@ -68,6 +68,16 @@ void in_new_namespace(void (*test)()) {
   if (!is_possible) GTEST_SKIP() << "only root can create a network namespace";
 }
 
+TEST(VirtualAddress, does_not_make_its_interface_count_as_configured) {
+  in_new_namespace([] {
+    const VirtualAddress address = *parse_virtual_address("10.9.9.9@lo");
+    ASSERT_TRUE(renew_address(address, std::chrono::hours{1}));
+    EXPECT_TRUE(is_unconfigured(address, {}));
+    set_interface_up(true);  // The kernel adds 127.0.0.1.
+    EXPECT_FALSE(is_unconfigured(address, {}));
+  });
+}
+
 TEST(VipRelease, removes_the_address_again_if_the_interface_comes_back_up) {
   in_new_namespace(leave_while_the_interface_is_down_for_a_moment);
 }

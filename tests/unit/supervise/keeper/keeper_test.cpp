@@ -40,7 +40,7 @@ class Scene final : public Host {
       os::Workload workload{.command = command,
                             .on_goose = "on-goose",
                             .on_duck = warm ? "on-duck" : "",
-                            .health_check = "",
+                            .health_check = "check",
                             .addresses = addresses,
                             .containment = *os::Containment::choose({}, "a run"),
                             .warm_stop_timeout = warm};
@@ -71,6 +71,7 @@ class Scene final : public Host {
   }
 
   [[nodiscard]] fake::Programs& all_programs() { return world_.programs; }
+  [[nodiscard]] fake::Addresses& all_addresses() { return world_.addresses; }
   [[nodiscard]] pid_t last_program() const { return last_program_; }
   void let_programs_end_after(Duration time) {
     world_.programs.behaviour = [time](const fake::Program& /*program*/) {
@@ -110,7 +111,10 @@ class Scene final : public Host {
   }
   [[nodiscard]] os::Liveness& liveness() override { return shared; }
   void notify(const keeper::FromKeeper& message) override {
-    if (const auto* const exit = std::get_if<ProgramExited>(&message)) exits.push_back(exit->kind);
+    if (const auto* const exit = std::get_if<ProgramExited>(&message)) {
+      exits.push_back(exit->kind);
+      last_exit = *exit;
+    }
   }
   void kill_node() override {}
   void log_error(const std::string& message) override { errors.push_back(message); }
@@ -122,6 +126,7 @@ class Scene final : public Host {
   os::Liveness shared{};
   std::vector<std::string> programs;
   std::vector<ProgramKind> exits;  ///< The exits that the keeper has reported to its node.
+  ProgramExited last_exit{};
   std::optional<Instant> released_at;
   std::optional<Instant> next_wakeup;
   std::vector<std::string> errors;
@@ -306,6 +311,23 @@ TEST(Keeper, of_a_runner_sleeps_longer_unless_it_has_a_virtual_ip_to_renew) {
   };
   EXPECT_EQ(sleep_with({}), 250ms);
   EXPECT_EQ(sleep_with({{.text = "10.0.0.5", .interface = "eth0", .is_guarded = true}}), 100ms);
+}
+
+// The goose moves a service away from a dead link, but only its own health check moves the goose.
+TEST(Keeper, blames_a_failed_health_check_on_a_dead_link_only_for_a_runner) {
+  for (const bool is_runner : {true, false}) {
+    Scene scene{{"command"}, {}, {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = true}}};
+    scene.let_hooks({.runs_for = 1ms, .exit_code = 1}, {});
+    scene.all_addresses().links_down = {0};
+    scene.hear({Beat{.promise = 1s, .lease_end = scene.now() + 900ms, .is_runner = is_runner},
+                BeginWork{}, TakeAddresses{}});
+    scene.go_on_for(10ms);
+    scene.all_addresses().remove(0, "10.0.0.5");
+    scene.hear({StartProgram{ProgramKind::health}});
+    scene.go_on_for(10ms);
+    ASSERT_THAT(scene.exits, ElementsAre(ProgramKind::health));
+    EXPECT_EQ(scene.last_exit.was_unplugged, is_runner);
+  }
 }
 
 TEST(Keeper, of_a_runner_still_sleeps_longer_after_a_renewal_through_shared_memory) {

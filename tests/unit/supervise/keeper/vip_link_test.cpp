@@ -212,6 +212,14 @@ TEST_F(ManagedLink, does_not_excuse_a_rejected_ipv4_address) {
   EXPECT_FALSE(try_maintain(*holder, 1s));
 }
 
+TEST_F(ManagedLink, does_not_excuse_a_rejected_address_that_another_program_has_configured) {
+  address.family = AF_INET6;
+  begin_turn();
+  lose_carrier();
+  world.addresses.cannot_add = world.addresses.conflicting = {0};
+  EXPECT_FALSE(try_maintain(*holder, 1s));
+}
+
 TEST_F(ManagedLink, does_not_excuse_a_rejected_address_if_it_was_deleted) {
   address.family = AF_INET6;
   address.interface = "missing";
