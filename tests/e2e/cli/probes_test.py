@@ -125,6 +125,11 @@ class ProbesTest(RunTest):
         self.assertGreater(self.ask(second, "/names/mail/status")["token"], status["token"])
         self.assertEqual(first.wait(), 0)
 
+    def test_runner_without_a_command_is_no_sidecar_without_a_probe_port(self):
+        self.assert_refused(harness.call("run", "--elector", self.store.elector, "--name", "mail",
+                                         "--data", self.folder),
+                            harness.CONFIGURATION, "no command to run")
+
     def test_probe_port_does_not_expose_the_node_api(self):
         runner = self.runner()
         until_probe(runner, "/status", 404, "/readyz")

@@ -58,6 +58,14 @@ class UnderRunner(WorkersTest):
         new.replace(record)
         spare.until_line(f"spare [b] {self.name} is on b")
 
+    def test_spare_learns_why_it_has_no_turn_even_if_the_reason_exceeds_a_line(self):
+        elector = fake_store.in_a_file(self.folder)
+        pathlib.Path(self.folder, "store.sh.record").unlink()
+        # The reason quotes the script's path, which is padded to almost PATH_MAX.
+        elector = elector.replace("/", "/" * (4080 - len(elector)), 1)
+        spare = self.warm(self.node(), "--elector", elector)
+        spare.until_line("spare [] waiting for a response from script:")
+
     def test_spare_follows_the_holder_in_a_cluster(self):
         a, b, c = self.cluster_for_services()
 

@@ -253,6 +253,15 @@ class Sleeps(MemoryTest):
         self.assertIsNone(self.mail.wait(LIMIT))
         self.assertTrue(self.mail.wait(LIMIT))
 
+    def test_sleep_of_an_earlier_turn_leaves_a_wake_up_to_the_current_turn(self):
+        self.turn.stopped()
+        current = self.mail.wait(LIMIT)
+        self.mail.wake()
+        self.assertIs(self.turn.sleep(0), False)
+        began = time.monotonic()
+        self.assertIs(current.sleep(LIMIT), True)
+        self.assertLess(time.monotonic() - began, LIMIT)
+
     def test_c_sleep_ends_with_the_turn_even_if_the_process_has_no_free_descriptors(self):
         self.assertEqual(self.output_of("""
             import duckduckgoose, resource, threading

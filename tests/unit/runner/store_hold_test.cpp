@@ -241,6 +241,16 @@ TEST_F(StoreHold, survives_a_restart_of_the_sidecar_and_a_crash) {
   expect_takeover_when_hold_ends();
 }
 
+TEST_F(StoreHold, survives_a_restart_of_the_sidecar_with_a_shorter_lease) {
+  n1.settings.external_store->ttl = 1min;
+  start();
+  hold();
+  n1.settings.external_store->ttl = 15s;
+  restart_sidecar();
+  n1.keeper->take_signal(SIGTERM);
+  expect_takeover_when_hold_ends();
+}
+
 TEST_F(StoreHold, is_not_assumed_by_a_restarted_runner_with_a_command) {
   n1.settings.workload->programs.command = {"mail"};
   start();
