@@ -380,7 +380,7 @@ Expected<ServiceFile> read_service_file_for(const std::string& name, const std::
   if (!file) {
     return refuse(exit_code::configuration,
                   "no command to run for {}: {}; add a line such as {} to that file, or specify a "
-                  "command after --",
+                  "command after --; a runner beside an application needs --health instead",
                   name, cannot_be_read(path, file.error()), example);
   }
   return parse_whole_file(*file, path);

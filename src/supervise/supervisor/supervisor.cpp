@@ -16,8 +16,8 @@ constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
 /// Describes the first step in stopping the work, for the log.
 std::string_view how_it_stops(const WorkloadSettings& workload) {
   if (workload.has_command()) return "stopping the command";
-  return workload.programs.addresses.empty() ? "running the on-duck hook"
-                                             : "removing the virtual IP";
+  if (!workload.programs.addresses.empty()) return "removing the virtual IP";
+  return workload.has_last_hook() ? "running the on-duck hook" : "ending the turn";
 }
 
 void warn_of_leftovers(Step& step, keeper::ProgramKind kind) {

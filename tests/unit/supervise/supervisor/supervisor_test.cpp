@@ -204,6 +204,13 @@ TEST_F(Checked, failures_do_not_count_while_a_dead_link_withholds_the_virtual_ip
   }
 }
 
+TEST_F(Checked, lapse_is_logged_without_mentioning_a_hook_that_does_not_exist) {
+  begin(2s, 3);
+  settings.programs.on_duck.clear();
+  EXPECT_EQ(step(keeper::WorkStopping{}).log.at(0).message,
+            "the lease was not renewed in time; ending the turn");
+}
+
 TEST_F(Checked, extra_health_checks_at_startup_are_neither_counted_nor_logged) {
   const Instant began = in.now;
   begin(5s, 4);
