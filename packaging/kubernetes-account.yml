@@ -1,5 +1,5 @@
-# The service account for kubernetes-lease.yml and kubernetes-service.yml. Apply it once, and leave it out of
-# `replace --force` and `delete`: recreating the account invalidates the tokens of running pods.
+# The service account for kubernetes-lease.yml, kubernetes-sidecar-lease.yml and kubernetes-service.yml. Apply it once,
+# and leave it out of `replace --force` and `delete`: recreating the account invalidates the tokens of running pods.
 
 apiVersion: v1
 kind: ServiceAccount
