@@ -27,7 +27,10 @@ Effects KeeperCore::step(Instant now, const Event& event) {
 
 void KeeperCore::on(const Beat& beat) {
   const Instant at = beat.at == Instant{} ? now_ : std::min(beat.at, now_);
-  silence_.emplace(at);
+  // A sign of life from before a pause of the whole machine is read only after that pause. It must
+  // not undo the restart of the measurement in step().
+  const Instant measured_since = silence_ ? silence_->started_at() : at;
+  silence_.emplace(std::max(at, measured_since));
   if (beat.is_runner) runner_due_at_ = at + runner_beat_interval(beat.promise);
   is_saving_ = false;
   promise_ = beat.promise;

@@ -28,6 +28,8 @@ class Silence {
   /// of it counts.
   [[nodiscard]] Instant timeout_at(Duration timeout) const;
 
+  [[nodiscard]] Instant started_at() const { return started_at_; }
+
   /// The multiplier for a silent process's CPU time. If at most this many processes share a core,
   /// an infinite loop is detected as quickly as on an idle machine.
   static constexpr int cpu_time_factor = 8;

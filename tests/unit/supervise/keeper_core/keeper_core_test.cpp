@@ -194,6 +194,19 @@ TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_runner
   }
 }
 
+// The keeper polls for signs of life, so it can find one that was written just before the pause.
+TEST(KeeperCore, does_not_count_a_pause_that_follows_an_unread_sign_of_life) {
+  for (Beat beat : {as_goose(5s), as_runner(5s)}) {
+    Scene keeper = with_two_other_voters();
+    keeper.give(100ms, beat);
+    beat.at = at(150ms);
+    const Duration end = beat.is_runner ? 660ms : 410ms;  // just after the hang timeout
+    EXPECT_EQ(keeper.give_alone(end, beat), "");
+    EXPECT_EQ(keeper.give_alone(end, Tick{}), "");
+    EXPECT_EQ(keeper.run(4s), beat.is_runner ? "[1160] kill node" : "[660] kill node");
+  }
+}
+
 TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
   Scene keeper = with_two_other_voters();
   keeper.give(100ms, Beat{.promise = 50ms, .lease_end = at(148ms)});
