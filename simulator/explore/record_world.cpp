@@ -70,11 +70,11 @@ class Numbers {
 void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordState& state,
                Instant now, const Numbers& number) {
   const auto& [own_name, previous_name, wants_lease, sought_successor, asked, must_free, why, seen,
-               since, top, write, until, turn, is_late, held_until] = claim.state();
+               since, top, write, until, turn, is_late, held_until, volunteers] = claim.state();
   const auto left = [now](Instant at) { return std::max(at - now, Duration{0}); };
   print.add(previous_name, wants_lease, sought_successor, number.of(asked), must_free,
             until.has_value());
-  print.add(left(held_until));
+  print.add(left(held_until), volunteers);
   if (until) print.add(left(*until), number.of(turn.token));
   if (may_go_back(state)) print.add(number.of(top));
   // The record that a machine has read matters only while the machine can still overwrite it.

@@ -95,8 +95,9 @@ std::optional<LeaseElector::Write> LeaseElector::next_write(Instant now, Token w
   if (!wants_lease_) return std::nullopt;
   if (may_acquire(now)) return acquisition(wall_clock);
   const LeaseRecord& record = *last_read_->record;
-  if (record.handover_to != any_machine && record.handover_to != machine_of(settings_.own_name))
-    return std::nullopt;
+  const bool is_asked = record.handover_to == machine_of(settings_.own_name) ||
+                        (record.handover_to == any_machine && volunteers_);
+  if (!is_asked) return std::nullopt;
   Write write{.record = record};
   write.record.handover_to.clear();
   write.record.successor = settings_.own_name;

@@ -176,6 +176,10 @@ struct Claim {
   /// The readiness check has no result yet, so the node wants the name only if no other node has
   /// had it since `lapsed`.
   bool unchecked = false;
+  /// With `waits`: the readiness check has only just recovered. With `runs` and `leaves`: the move
+  /// is not an operator's, so it can wait until such a spare has settled (docs/protocol.md, rule
+  /// N9).
+  bool dampened = false;
   bool operator==(const Claim&) const = default;
 };
 

@@ -87,6 +87,7 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   entry->lapsed = request.lapsed && request.cluster_id == cluster_ ? request.token : std::nullopt;
   entry->flaky = request.flaky;
   entry->unchecked = request.unchecked;
+  entry->dampened = request.dampened;
   response.superseded =
       entry->is_superseded &&
       (request.blocks || (holds_name(request.is) && request.token == entry->token));
@@ -246,6 +247,7 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.link = entry.link;
     claim.keeps_vip = entry.keeps_vip_after.has_value();
     claim.cordoned = is_cordoned_ && entry.is != ClaimState::leaves && !claim.failed;
+    claim.dampened = !is_cordoned_ && (entry.is == ClaimState::leaves || claim.failed);
     return claim;
   }
   const bool is_held = now < entry.held_until;
@@ -261,6 +263,7 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
     claim.failed = entry.failed;
     claim.link = entry.link;
     claim.last_resort = entry.last_resort;
+    claim.dampened = entry.dampened;
     claim.keeps_vip = entry.keeps_vip_after.has_value();
     return claim;
   }

@@ -149,6 +149,7 @@ class NameAgent {
     std::optional<Token> lapsed{};     ///< Claim::lapsed, from the runner's last request.
     bool flaky = false;                ///< Claim::flaky, from the runner's last request.
     bool unchecked = false;            ///< Claim::unchecked, from the runner's last request.
+    bool dampened = false;             ///< Claim::dampened, from the runner's last request.
     bool after_lapse = false;          ///< See Grant::after_lapse.
     bool has_new_renewal = false;      ///< A renewal has woken the runner, which has yet to ask.
     std::uint64_t request_number = 0;  ///< The number of the runner's last request.

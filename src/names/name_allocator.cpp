@@ -534,12 +534,12 @@ bool NameAllocator::must_yield(Instant now, const Claim& claim, NodeId holder) c
                             now >= entries_.at(claim.name).since + link_settle_time;
   if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
   const CarrierState worst = claim.cordoned ? worst_target_link(claim.link) : CarrierState::down;
-  if (offers) return has_other_waiter(now, claim.name, holder, worst);
   if (is_unplugged && has_other_waiter(now, claim.name, holder, CarrierState::up)) return true;
-  return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
-           const Claim* const other = waiting_claim(now, it.second, claim.name);
-           return other != nullptr && !other->failed;
-         });
+  return std::ranges::any_of(nodes_, [&](const auto& it) {
+    const Claim* const other = waiting_claim(now, it.second, claim.name);
+    if (other == nullptr || (claim.dampened && other->dampened)) return false;
+    return offers ? other->link <= worst : fails && !other->failed;
+  });
 }
 
 std::ptrdiff_t NameAllocator::held_name_count(NodeId id) const {

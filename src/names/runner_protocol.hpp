@@ -105,6 +105,7 @@ struct RunnerRequest {
   /// With `runs`: when the grant is renewed, the node can answer this request again instead of
   /// sending a RunnerWakeup.
   bool repeat = false;
+  bool dampened = false;  ///< With `waits`, the node passes this on as Claim::dampened.
   bool operator==(const RunnerRequest&) const = default;
 };
 

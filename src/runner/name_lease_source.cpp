@@ -133,6 +133,8 @@ void NameLeaseSource::send_request() {
     request.link = carrier_;
     is_last_resort_ = request.is == names::ClaimState::waits && now < turn_.aside_until();
     request.last_resort = is_last_resort_;
+    is_dampened_ = request.is == names::ClaimState::waits && now < dampened_until_;
+    request.dampened = is_dampened_;
     if (standing_.has_lapsed) request.lapsed = now - lapses_.back();
     request.flaky = standing_.has_lapsed && lapses_.size() > lapses_tolerated;
     request.unchecked = turn_.is_unchecked();
@@ -235,6 +237,8 @@ void NameLeaseSource::arm_timer() {
     at = now + vip_retry_delay;
   } else if (is_last_resort_) {
     at = turn_.aside_until();
+  } else if (is_dampened_) {
+    at = dampened_until_;
   } else if (now < failed_until_) {
     at = failed_until_;
   }

@@ -41,6 +41,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::string holder() const override;
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
+  void dampen_until(Instant until) override { dampened_until_ = until; }
   void set_carrier(names::CarrierState carrier) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
   void add_facts(StateFacts& facts) const override;
@@ -73,10 +74,12 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
   bool has_response_ = false;         ///< The node has answered the last request.
   bool was_vip_refused_ = false;      ///< Standing::vip_refusal has been set at some time.
-  Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
-  Instant refreshed_at_;  ///< When a response last counted as a change.
+  Instant failed_until_;    ///< Until this time, requests without a lease have `failed` set.
+  Instant dampened_until_;  ///< Until this time, requests without a lease have `dampened` set.
+  Instant refreshed_at_;    ///< When a response last counted as a change.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
+  bool is_dampened_ = false;     ///< The last request had RunnerRequest::dampened set.
   bool is_after_lapse_ = false;  ///< See names::Grant::after_lapse.
   std::vector<Instant> lapses_;  ///< The times of the latest lapse and of those shortly before it.
   net::Timer timer_;             ///< Sends the next request.

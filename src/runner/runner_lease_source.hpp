@@ -49,6 +49,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   void permit_start(Token token) { perform(turn_.permit(token)); }
   void set_deadline(Instant until) { perform(turn_.limit_work(until)); }
   void supersede() { perform(turn_.supersede(net::Loop::now())); }
+  void withdraw_offer() { perform(turn_.withdraw_offer(net::Loop::now())); }
   void set_readiness(Turn::Readiness readiness) { perform(turn_.set_readiness(readiness)); }
   /// Waits for is_release_confirmed(), unless there is trouble(). Returns Turn::can_exit().
   [[nodiscard]] bool await_release();
@@ -95,6 +96,9 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// taken it over, so the lease goes to the next machine that appears. Until `failed_until`, other
   /// machines should be preferred for a free lease.
   virtual void set_failures(bool is_failing, Instant failed_until) = 0;
+  /// Until this time, this spare does not take the service from a machine on which it is failing.
+  /// Call this just before set_readiness() reports that the readiness check has recovered.
+  virtual void dampen_until(Instant until) = 0;
   /// Forwards the state of the --vip interfaces to the goose. An external store ignores it.
   virtual void set_carrier(names::CarrierState /*carrier*/) {}
   /// The environment variables that describe this lease to the command: "DUCK_TOKEN=7".

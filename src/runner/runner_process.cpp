@@ -256,6 +256,12 @@ void RunnerProcess::on_ready_changed(bool had_failed) {
   const bool proves_repair =
       had_failed || settings_.ready->command == settings_.workload->programs.health_check;
   if (ready_check_->is_ready() && proves_repair) driver_->clear_health_failure();
+  // If the checks test something that the machines share, the active machine's next check passes
+  // too.
+  if (ready_check_->is_ready() && had_failed && settings_.expects_spare) {
+    lease_source_->dampen_until(net::Loop::now() + settings_.ready->interval +
+                                settings_.ready->timeout);
+  }
   log_readiness();
   on_lease_changed();
 }
@@ -417,6 +423,9 @@ void RunnerProcess::report_state() {
   const supervise::StandAside& aside = driver_->supervisor().stand_aside();
   lease_source_->set_failures(aside.recent_retry(net::Loop::now()) != nullptr,
                               aside.demotion().until);
+  if (lease_source_->turn().has_offer(ReleaseReason::unhealthy) &&
+      driver_->supervisor().service().health().is_passing())
+    lease_source_->withdraw_offer();
   lease_source_->set_carrier(driver_->carrier_state());
   lease_source_->report(report);
   run_change_hook();

@@ -84,6 +84,7 @@ void StoreLeaseSource::reconcile() {
 void StoreLeaseSource::on_read(bool has_response) {
   has_response_ = has_response;
   inherit_hold();
+  if (!is_any_successor_sought()) elector_->set_volunteers(true);
   if (store_->refusal().empty()) {
     standing_.refused_since.reset();
   } else if (!standing_.refused_since) {
@@ -129,9 +130,28 @@ Duration StoreLeaseSource::release_timeout() const {
 /// list the machines that have failed, so any machine that is not standing aside can respond.
 void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
   const bool begins = is_failing && !turn_.is_failing();
+  const bool ends = !is_failing && turn_.is_failing();
   turn_.set_failing(is_failing);
+  if (ends && !turn_.has_offer()) withdraw_offer();
   if (begins && turn_.is_active() && elector_->sought_successor().empty())
     elector_->seek_successor(elector::any_machine);
+}
+
+bool StoreLeaseSource::is_any_successor_sought() const {
+  if (!elector_ || !elector_->last_read()) return false;
+  const auto& record = elector_->last_read()->record;
+  return record && record->handover_to == elector::any_machine;
+}
+
+/// The record does not say who has asked for a successor. A request that is already there comes
+/// from a failing holder, which keeps it up. A later one might be an operator's, and would expire.
+void StoreLeaseSource::dampen_until(Instant until) {
+  if (!is_any_successor_sought()) return;
+  elector_->set_volunteers(false);
+  dampen_timer_ = loop_.timer_at(until, [this] {
+    elector_->set_volunteers(true);
+    reconcile();
+  });
 }
 
 void StoreLeaseSource::send(const Turn::Effects& effects) {

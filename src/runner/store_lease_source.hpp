@@ -31,6 +31,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::optional<Instant> hold(Duration wanted) override;
   [[nodiscard]] std::string waiting_text() const override;
   void set_failures(bool is_failing, Instant failed_until) override;
+  void dampen_until(Instant until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
   // LeaseSource
@@ -44,6 +45,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   void reconcile();
   void on_read(bool has_response);
   void inherit_hold();
+  [[nodiscard]] bool is_any_successor_sought() const;
 
   const StoreSettings& store_settings_;
   std::unique_ptr<elector::Store> store_;
@@ -55,6 +57,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   bool has_response_ = false;        ///< The last read returned the record.
   bool has_inherited_hold_ = false;  ///< inherit_hold() has found the previous runner's record.
   net::Timer timer_;                 ///< Fires when this machine stops standing aside.
+  net::Timer dampen_timer_;          ///< Ends the wait of dampen_until().
 };
 
 }  // namespace duckduckgoose::runner

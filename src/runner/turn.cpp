@@ -91,6 +91,11 @@ Turn::Effects Turn::offer(Instant now, ReleaseReason why) {
   return out;
 }
 
+Turn::Effects Turn::withdraw_offer(Instant now) {
+  if (is_active()) wait_end_ = now;
+  return {};
+}
+
 Turn::Effects Turn::stand_aside(Instant until) {
   aside_until_ = until;
   return {.request = Request::ask};

@@ -130,6 +130,8 @@ class Turn {
   [[nodiscard]] Effects give_back(Instant now, ReleaseReason why);
   /// Another machine should take over, but the turn continues if there is none.
   [[nodiscard]] Effects offer(Instant now, ReleaseReason why);
+  /// The work has recovered, so the search for a successor ends, unless it has already succeeded.
+  [[nodiscard]] Effects withdraw_offer(Instant now);
   /// This machine does not want a new lease before `until`.
   [[nodiscard]] Effects stand_aside(Instant until);
   /// `is_failing`: the work is failing here, and no other machine has taken it over.
@@ -163,6 +165,7 @@ class Turn {
   }
   [[nodiscard]] bool has_lease() const { return lease_.has_value(); }
   [[nodiscard]] bool has_offer() const { return offer_.has_value(); }
+  [[nodiscard]] bool has_offer(ReleaseReason why) const { return offer_ == why; }
   [[nodiscard]] bool is_working() const {
     return state_.is(State::working, State::offering, State::stopping, State::retrying_hook);
   }

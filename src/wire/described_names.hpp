@@ -17,7 +17,7 @@ BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
 BOOST_DESCRIBE_ENUM(CarrierState, up, just_up, just_down, down)
 BOOST_DESCRIBE_STRUCT(Claim, (),
                       (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks,
-                       link, cordoned, last_resort, keeps_vip, lapsed, flaky, unchecked))
+                       link, cordoned, last_resort, keeps_vip, lapsed, flaky, unchecked, dampened))
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late, after_lapse))
@@ -113,6 +113,8 @@ template <>
 inline constexpr bool omit_if_default<&names::Claim::flaky> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Claim::unchecked> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Claim::dampened> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Grant::after_lapse> = true;
 template <>

@@ -44,11 +44,12 @@ struct RunnerRequestJson {
   bool flaky = false;
   bool unchecked = false;
   bool repeat = false;
+  bool dampened = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestJson, (),
                       (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks,
-                       link, last_resort, lapsed_us, flaky, unchecked, repeat))
-static_assert(json::arity<names::RunnerRequest>() == 15);
+                       link, last_resort, lapsed_us, flaky, unchecked, repeat, dampened))
+static_assert(json::arity<names::RunnerRequest>() == 16);
 
 std::optional<std::string> validate(const RunnerRequestJson& shape) {
   if (!holds_name(shape.is) || (shape.token && shape.cluster_id && shape.left_us)) return {};
@@ -172,6 +173,8 @@ inline constexpr bool omit_if_default<&RunnerRequestJson::unchecked> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerRequestJson::repeat> = true;
 template <>
+inline constexpr bool omit_if_default<&RunnerRequestJson::dampened> = true;
+template <>
 inline constexpr bool omit_if_default<&names::RunnerHello::vips> = true;
 template <>
 inline constexpr bool omit_if_default<&names::HoldResponse::superseded> = true;
@@ -194,14 +197,15 @@ struct JsonMapping<names::RunnerRequest> {
             it.lapsed,
             it.flaky,
             it.unchecked,
-            it.repeat};
+            it.repeat,
+            it.dampened};
   }
   static names::RunnerRequest from_shape(const Shape& shape) {
     const Duration left = holds_name(shape.is) ? *shape.left_us : Duration{0};
     names::RunnerRequest request{shape.number, shape.is,        shape.token,       shape.cluster_id,
                                  left,         shape.frees_vip, shape.stop,        shape.failed,
                                  shape.blocks, shape.link,      shape.last_resort, shape.lapsed_us,
-                                 shape.flaky,  shape.unchecked, shape.repeat};
+                                 shape.flaky,  shape.unchecked, shape.repeat,      shape.dampened};
     decode_last_resort(request);
     return request;
   }

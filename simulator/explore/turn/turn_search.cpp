@@ -31,6 +31,7 @@ enum class TurnSearch::Event : std::uint8_t {
   fail_work,
   run_low,
   offer_failure,
+  withdraw_offer,
   exit_command,
   supersede,
   stop,
@@ -46,8 +47,9 @@ constexpr auto turn_event_texts = std::to_array<std::string_view>(
     {"the runner starts", "a step of time passes", "the deadline is handled", "a lease is granted",
      "the lease is renewed", "a successor is found", "the job is permitted", "the work begins",
      "the on-duck hook is retried", "the work ends", "the on-duck hook fails", "the lease runs low",
-     "the failing work is offered", "the command exits", "the turn is superseded", "SIGTERM",
-     "the runner waits for a confirmation", "the release is confirmed"});
+     "the failing work is offered", "the offer is withdrawn", "the command exits",
+     "the turn is superseded", "SIGTERM", "the runner waits for a confirmation",
+     "the release is confirmed"});
 
 constexpr auto turn_kinds = std::to_array<Turn::Options>(
     {{}, {.ends_with_command = true}, {.needs_permit = true}, {.keeps_handover_reason = true}});
@@ -106,6 +108,7 @@ bool TurnSearch::is_possible(const State& state, Event event) const {
     case Event::supersede:
     case Event::run_low:
     case Event::offer_failure:
+    case Event::withdraw_offer:
       return has_lease;
     case Event::permit:
       return has_lease && turn_kinds.at(state.kind).needs_permit;
@@ -173,6 +176,8 @@ void TurnSearch::apply(State& state, Event event) {
       return observe(state,
                      turn.offer(now, event == Event::exit_command ? ReleaseReason::handover
                                                                   : ReleaseReason::unhealthy));
+    case Event::withdraw_offer:
+      return observe(state, turn.withdraw_offer(now));
     case Event::stop:
       state.is_exiting = true;
       return observe(state, turn.stop(now, ReleaseReason::stopped));

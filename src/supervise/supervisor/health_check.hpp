@@ -47,6 +47,7 @@ class HealthCheck {
   /// The result of the most recent check since start(), such as "exit code 7". Empty: it passed.
   /// None: no check has finished yet.
   [[nodiscard]] const std::optional<std::string>& verdict() const { return verdict_; }
+  [[nodiscard]] bool is_passing() const { return verdict_ == ""; }
   /// The last output line of the most recent check, if it failed and checks are still running.
   [[nodiscard]] const std::string& last_line() const { return last_line_; }
 

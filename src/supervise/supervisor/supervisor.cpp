@@ -267,7 +267,9 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
     service_.restart_policy().on_moved();
     stand_aside_.on_moved(step, answer.cause);
   } else if (state_.is(State::active)) {
-    stand_aside_.on_stayed(step, answer.cause);
+    const bool has_recovered =
+        answer.cause == GiveUpCause::unhealthy && service_.health().is_passing();
+    if (!has_recovered) stand_aside_.on_stayed(step, answer.cause);
     service_.retry(step);
   }
 }
