@@ -157,6 +157,8 @@ struct Report {
   /// The token of the last turn that this runner gave up because its health check failed.
   std::optional<Token> unhealthy_token{};
   std::vector<std::string> units{};  ///< The IDs of the service's systemd units.
+  /// The health check keeps failing and no spare has taken over. Nothing restarts the service.
+  bool stranded = false;
   bool operator==(const Report&) const = default;
 };
 

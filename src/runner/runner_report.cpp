@@ -202,6 +202,9 @@ names::Report report_of(const RunnerFacts& facts) {
   report.why = std::move(why);
   report.unready = state == names::ServiceState::aside && !why_not_ready(facts).empty() &&
                    facts.driver.supervisor().is_clean();
+  const auto* const stayed = facts.driver.supervisor().stand_aside().recent_retry(now);
+  report.stranded = state == names::ServiceState::failing && stayed != nullptr &&
+                    stayed->cause == supervise::GiveUpCause::unhealthy;
   // The supervisor starts a warm command only after the processes of the earlier run are dead.
   report.reaped = facts.driver.supervisor().is_warm() &&
                   facts.driver.supervisor().service().counts().starts > 0;
@@ -283,7 +286,8 @@ supervise::LogVocabulary log_vocabulary_of(const Settings& settings) {
           .startup_cause = "its runner is starting",
           .late_cause = "the lease on " + name + " was not renewed in time",
           .last_hook =
-              settings.uses_library ? "the command's switch to standby" : settings.last_hook_name};
+              settings.uses_library ? "the command's switch to standby" : settings.last_hook_name,
+          .restart_advice = "restart this runner (`systemctl restart duckduckgoose@" + name + "`)"};
 }
 
 }  // namespace duckduckgoose::runner

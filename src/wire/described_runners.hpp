@@ -7,8 +7,8 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
-                      (name, state, why, state_ms, job, cordoned, unready, unhealthy_token,
-                       stop_failed, delay, units))
+                      (name, state, why, state_ms, job, cordoned, unready, stranded,
+                       unhealthy_token, stop_failed, delay, units))
 
 namespace json {
 
@@ -20,6 +20,8 @@ template <>
 inline constexpr bool omit_if_default<&RunnerStatus::cordoned> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::unready> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerStatus::stranded> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::stop_failed> = true;
 template <>

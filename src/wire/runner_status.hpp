@@ -25,6 +25,7 @@ struct RunnerStatus {
   std::vector<std::string> job{};  ///< See names::Report::job. Empty: they are unknown.
   bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
   bool unready = false;            ///< The machine's readiness check has not passed.
+  bool stranded = false;           ///< See names::Report::stranded.
   std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
   bool stop_failed = false;                ///< The last run of the on-duck hook failed.
   /// The takeover delay, from the runner or else from the service file. None: it is unknown, or the

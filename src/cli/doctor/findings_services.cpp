@@ -81,6 +81,16 @@ Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& na
           true};
 }
 
+/// The end of a finding about a service whose health check keeps failing. With HOLD=yes, the runner
+/// has not started the program, so restarting the runner would not help.
+std::string restart_advice(const wire::RunnerStatus& runner) {
+  if (!runner.stranded) return {};
+  std::string text = "; no spare can take over, and it is not restarted";
+  if (std::ranges::count(runner.job, "kind=hold") > 0) return text;
+  return text + "; if it has hung, restart its runner (`systemctl restart duckduckgoose@" +
+         runner.name + "`)";
+}
+
 /// An older goose would reassign the service without waiting for the delay, and an older runner
 /// would not report the delay. A witness is never the goose.
 void find_ignored_delay(const Evidence& it, const std::string& name, Findings& found) {
@@ -196,9 +206,9 @@ void find_broken_services(const Evidence& it, Findings& found) {
         if (manual_node_port(it, member->address))
           log = {"duckduckgoose status --name " + runner.name};
         found.add("name_down", member->address,
-                  fmt::format("is the active machine for {}, but the service is {}{}{}",
+                  fmt::format("is the active machine for {}, but the service is {}{}{}{}",
                               runner.name, runner.state == failing ? "" : "still ",
-                              wire::enum_name(runner.state), why),
+                              wire::enum_name(runner.state), why, restart_advice(runner)),
                   log);
       }
     }

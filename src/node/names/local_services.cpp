@@ -77,6 +77,7 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
                       .why = report.why.empty() ? report.trouble : report.why,
                       .job = std::move(report.job),
                       .unready = report.unready,
+                      .stranded = report.stranded,
                       .unhealthy_token = report.unhealthy_token,
                       .delay = first.delay,
                       .units = std::move(report.units)},

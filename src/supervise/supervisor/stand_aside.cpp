@@ -34,10 +34,12 @@ void StandAside::on_stayed(Step& step, GiveUpCause cause) {
   const RecentFailure failure{step.in.now + failure_memory_time, cause};
   if (cause != GiveUpCause::command_ended) last_retry_ = failure;
   step.out.status_changed = true;
-  step.warn("aside",
-            step.phrases.no_successor_phrase + ", so " + step.phrases.self +
-                " is retrying even though " + failure.why(),
-            "nobody else");
+  std::string outcome = step.phrases.self + " is retrying even though " + failure.why();
+  if (cause == GiveUpCause::unhealthy) {
+    outcome = "the service stays here even though its health check failed, and is not restarted";
+    if (step.workload->has_command()) outcome += "; if it has hung, " + step.phrases.restart_advice;
+  }
+  step.warn("aside", step.phrases.no_successor_phrase + ", so " + outcome, "nobody else");
 }
 
 void StandAside::forget(GiveUpCause cause) {

@@ -32,6 +32,8 @@ struct LogVocabulary {
   /// What the log calls the on-duck hook. A command that uses the library (docs/library.md) needs a
   /// different name, because its hook is built in rather than configured by the user.
   std::string last_hook = "the on-duck hook";
+  /// How an operator restarts the command.
+  std::string restart_advice = "restart this node (`systemctl restart duckduckgoose`)";
 };
 
 /// The values that the driver refreshes before each step.
