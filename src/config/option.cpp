@@ -150,7 +150,7 @@ constexpr auto table = std::to_array<OptionSpec>({
       .field = field<&ParsedWorkload::health_retries, parser::check_retries>,
       .compare = non_default, .is_lenient = true},
      "Failed checks before a handover, from 1 to 100",
-     "The failures must be consecutive. Does not apply to --ready."},
+     "The failures must be consecutive. For --ready, it affects only --on-change."},
     {Opt::health_timeout, "--health-timeout", "DUCK_HEALTH_TIMEOUT", "TIME",
      {.scope = Scope::workload, .group = HelpGroup::checks,
       .field = field<&ParsedWorkload::health_timeout, parser::check_timeout>, .compare = always},

@@ -14,9 +14,11 @@ constexpr Duration report_timeout = std::chrono::seconds{2};
 
 }  // namespace
 
-ReadyCheck::ReadyCheck(net::Loop& loop, const ReadySettings& settings, Listener listener)
+ReadyCheck::ReadyCheck(net::Loop& loop, const ReadySettings& settings, int retries,
+                       Listener listener)
     : loop_{loop},
       settings_{settings},
+      retries_{retries},
       listener_{std::move(listener)},
       channel_{loop,
                settings.channel,
@@ -34,6 +36,7 @@ void ReadyCheck::stop() {
   ++check_number_;
   verdict_.reset();
   last_line_.clear();
+  keeps_failing_ = false;
   timer_.cancel();
 }
 
@@ -43,7 +46,7 @@ void ReadyCheck::run() {
   static_cast<void>(channel_.send(os::encode_request(std::to_string(++check_number_), {})));
   timer_ = loop_.timer_at(now + settings_.timeout + report_timeout, [this] {
     run();
-    set_verdict("its helper process is not responding");
+    set_verdict("its helper process is not responding", true);
   });
 }
 
@@ -57,14 +60,18 @@ void ReadyCheck::on_report(std::string_view packet) {
   timer_ =
       loop_.timer_at(schedule_.on_attempt_end(net::Loop::now(), how.empty()), [this] { run(); });
   listener_.on_output(report.output);
-  if (how.empty()) return set_verdict("");
-  set_verdict(how, supervise::last_line_of(report.output.empty() ? report.error : report.output));
+  if (how.empty()) return set_verdict("", false);
+  set_verdict(how, schedule_.failures() >= retries_,
+              supervise::last_line_of(report.output.empty() ? report.error : report.output));
 }
 
-void ReadyCheck::set_verdict(const std::string& verdict, const std::string& line) {
+void ReadyCheck::set_verdict(const std::string& verdict, bool keeps_failing,
+                             const std::string& line) {
   const auto before = std::exchange(verdict_, verdict);
   const bool is_new_line = std::exchange(last_line_, line) != line;
-  if (before != verdict || is_new_line) listener_.on_change(before && !before->empty());
+  const bool kept_failing = std::exchange(keeps_failing_, keeps_failing);
+  if (before != verdict || is_new_line || kept_failing != keeps_failing)
+    listener_.on_change(before && !before->empty());
 }
 
 }  // namespace duckduckgoose::runner

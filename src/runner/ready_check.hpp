@@ -18,12 +18,14 @@ namespace duckduckgoose::runner {
 class ReadyCheck {
  public:
   struct Listener {
-    /// verdict() or last_line() has changed. `had_failed`: the previous check failed.
+    /// verdict(), last_line() or keeps_failing() has changed. `had_failed`: the previous check
+    /// failed.
     std::function<void(bool had_failed)> on_change;
     std::function<void()> on_dead;  ///< The process that runs the checks has exited.
     std::function<void(std::string_view output)> on_output;  ///< A check has finished.
   };
-  ReadyCheck(net::Loop& loop, const ReadySettings& settings, Listener listener);
+  /// `retries` is --health-retries, which affects only keeps_failing().
+  ReadyCheck(net::Loop& loop, const ReadySettings& settings, int retries, Listener listener);
 
   /// Does nothing if the checks are already running.
   void start();
@@ -33,6 +35,9 @@ class ReadyCheck {
   void stop();
 
   [[nodiscard]] bool is_ready() const { return verdict_ == ""; }
+  /// True if the check has failed `retries` times in a row, or its helper process is not
+  /// responding.
+  [[nodiscard]] bool keeps_failing() const { return keeps_failing_; }
   /// The result of the last check since start(), such as "exit code 1". Empty: it passed. None: no
   /// check has finished yet.
   [[nodiscard]] const std::optional<std::string>& verdict() const { return verdict_; }
@@ -42,10 +47,11 @@ class ReadyCheck {
  private:
   void run();
   void on_report(std::string_view packet);
-  void set_verdict(const std::string& verdict, const std::string& line = {});
+  void set_verdict(const std::string& verdict, bool keeps_failing, const std::string& line = {});
 
   net::Loop& loop_;
   ReadySettings settings_;
+  int retries_;
   Listener listener_;
   net::PacketSocket channel_;
   bool is_started_ = false;
@@ -53,6 +59,7 @@ class ReadyCheck {
   supervise::CheckSchedule schedule_;
   std::optional<std::string> verdict_;
   std::string last_line_;
+  bool keeps_failing_ = false;
   net::Timer timer_;  ///< Starts the next check, or gives up waiting for a report.
 };
 

@@ -158,7 +158,7 @@ void RunnerProcess::start_components() {
       driver_->note_redirect("DUCK_READY", settings_.ready->command, output);
     };
     ready_check_.emplace(
-        loop_, *settings_.ready,
+        loop_, *settings_.ready, settings_.workload->health_retries,
         ReadyCheck::Listener{[this](bool had_failed) { on_ready_changed(had_failed); }, on_dead,
                              on_output});
     ready_check_->start();

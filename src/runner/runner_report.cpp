@@ -196,14 +196,15 @@ names::Report report_of(const RunnerFacts& facts) {
   report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
   if (std::string note = grace_warning(facts); !note.empty())
     report.notes.push_back(std::move(note));
-  auto [state, why] = facts.lease_source.has_lease() ? with_lease(facts, now)
-                                                     : without_lease(facts, report.trouble, now);
-  report.state = state;
-  report.why = std::move(why);
-  report.unready = state == names::ServiceState::aside && !why_not_ready(facts).empty() &&
+  supervise::Condition condition = facts.lease_source.has_lease()
+                                       ? with_lease(facts, now)
+                                       : without_lease(facts, report.trouble, now);
+  report.state = condition.state;
+  report.why = std::move(condition.why);
+  report.unready = report.state == names::ServiceState::aside && !why_not_ready(facts).empty() &&
                    facts.driver.supervisor().is_clean();
   const auto* const stayed = facts.driver.supervisor().stand_aside().recent_retry(now);
-  report.stranded = state == names::ServiceState::failing && stayed != nullptr &&
+  report.stranded = report.state == names::ServiceState::failing && stayed != nullptr &&
                     stayed->cause == supervise::GiveUpCause::unhealthy;
   // The supervisor starts a warm command only after the processes of the earlier run are dead.
   report.reaped = facts.driver.supervisor().is_warm() &&
@@ -241,18 +242,18 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
 StateFacts state_facts_of(const RunnerFacts& facts) {
   const names::Report report = report_of(facts);
   StateFacts it{.state = report.state, .start_cause = why_it_starts(facts)};
-  if (report.state == names::ServiceState::failing || facts.lease_source.turn().stop_has_failed()) {
-    it.failure = report.why;
-  }
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  const bool has_failed = report.state == names::ServiceState::failing &&
+                          !supervisor.condition(net::Loop::now()).is_tolerated;
+  if (has_failed || facts.lease_source.turn().stop_has_failed()) it.failure = report.why;
   add_cause_of_stop(facts, it);
-  // Do not notify while the first check is pending or a warm command is still starting.
-  const bool has_failed_check = facts.ready_check && facts.ready_check->verdict().has_value();
+  // Do not notify while the readiness check has retries left or a warm command is still starting.
+  const bool has_failed_check = facts.ready_check && facts.ready_check->keeps_failing();
   if (!facts.waits_for_library) it.why_unready = report.trouble;
   if (it.why_unready.empty() && has_failed_check) it.why_unready = why_not_ready(facts);
   it.why_cut_off = facts.lease_source.trouble();
   facts.lease_source.add_facts(it);
   if (facts.is_stopping) it.why_unready = it.why_cut_off = "";
-  const supervise::Supervisor& supervisor = facts.driver.supervisor();
   it.might_be_running = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
                         facts.lease_source.has_unconfirmed_stop();
   if (it.might_be_running && !facts.lease_source.has_lease()) {

@@ -96,8 +96,9 @@ net::Response get_readyz(const StatusInputs& inputs, const net::Request& /*reque
 /// version must become ready while the old pods are still crashing.
 std::string why_command_fails(const supervise::Supervisor& supervisor, Instant now) {
   if (supervisor.service().is_active()) {
-    const auto [state, why] = supervisor.condition(now);
-    if (state != names::ServiceState::running) return why.empty() ? "its command is starting" : why;
+    const supervise::Condition it = supervisor.condition(now);
+    if (it.state != names::ServiceState::running)
+      return it.why.empty() ? "its command is starting" : it.why;
     return supervisor.service().keeps_crashing(now) ? "its command keeps crashing" : "";
   }
   if (const auto* const moved = supervisor.stand_aside().recent_failover(now)) return moved->why();

@@ -208,7 +208,8 @@ Condition Service::condition(Instant now, const WorkloadSettings& workload) cons
   const std::string hint = output_hint(health_.last_line());
   if (!verdict || policy_.is_starting(now))
     return {starting, "its health check has not passed yet" + hint};
-  return {failing, "its health check is failing: " + *verdict + hint};
+  return {failing, "its health check is failing: " + *verdict + hint,
+          !health_.keeps_failing(workload.health_retries)};
 }
 
 /// The command is restarted as a standby once this machine has given up its lease.

@@ -16,6 +16,8 @@ namespace duckduckgoose::supervise {
 struct Condition {
   names::ServiceState state{};
   std::string why{};  ///< The reason for `state`, as a clause. Empty: none is needed.
+  /// The state is `failing` only because of a health check that has retries left.
+  bool is_tolerated = false;
 };
 
 /// The states of a Service. stop() moves to `stopping` if a command is running, and otherwise to

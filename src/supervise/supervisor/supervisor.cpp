@@ -78,7 +78,8 @@ Condition Supervisor::condition(Instant now) const {
   if (is_unkillable_) return {failing, why_stuck()};
   Condition it = service_.condition(now, *workload_);
   const RecentFailure* const stayed = stand_aside_.recent_retry(now);
-  return stayed == nullptr || it.state == failing ? it : Condition{failing, stayed->why()};
+  if (stayed == nullptr) return it;
+  return {failing, it.state == failing ? it.why : stayed->why()};
 }
 
 /// The keeper reports a survivor only after the stop timeout and keeper::kill_timeout, but a stuck
