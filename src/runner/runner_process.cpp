@@ -447,8 +447,10 @@ void RunnerProcess::report_state() {
 
 void RunnerProcess::run_change_hook() {
   if (!settings_.on_change || !driver_) return;
-  for (const auto& [state, cause] :
-       change_filter_.step(net::Loop::now(), state_facts_of(facts()))) {
+  const Instant now = net::Loop::now();
+  const StateFacts current = state_facts_of(facts());
+  const std::vector<StateChange> changes = change_filter_.step(now, current);
+  for (const auto& [state, cause] : repeat_filter_.step(now, current, changes)) {
     if (settings_.on_change({"DUCK_NAME=" + settings_.name, "DUCK_STATE=" + std::string{state},
                              "DUCK_CAUSE=" + cause}))
       continue;
@@ -458,6 +460,8 @@ void RunnerProcess::run_change_hook() {
   }
   if (const auto at = change_filter_.wake_at())
     change_timer_ = loop_.timer_at(*at, [this] { run_change_hook(); });
+  if (const auto at = repeat_filter_.wake_at())
+    repeat_timer_ = loop_.timer_at(*at, [this] { run_change_hook(); });
 }
 
 RunnerFacts RunnerProcess::facts() const {

@@ -17,6 +17,7 @@
 #include "runner/library_channel.hpp"
 #include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
+#include "runner/repeat_filter.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/runner_report.hpp"
 #include "runner/scheduled_job.hpp"
@@ -99,6 +100,7 @@ class RunnerProcess {
   std::optional<ProbeServer> probes_;                  ///< Set if the runner has --probe-port.
   std::optional<ScheduledJob> job_;                    ///< Set for `only --job`.
   StateChangeFilter change_filter_;
+  RepeatFilter repeat_filter_;
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string logged_state_;    ///< The state as last logged.
   std::string shown_state_;     ///< The state as last shown in `systemctl status`.
@@ -119,7 +121,8 @@ class RunnerProcess {
   net::Timer timer_;          ///< Retries the lock, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
   net::Timer publish_timer_;  ///< Calls publish_state().
-  net::Timer change_timer_;   ///< Calls run_change_hook().
+  net::Timer change_timer_;   ///< Calls run_change_hook() for `change_filter_`.
+  net::Timer repeat_timer_;   ///< Calls run_change_hook() for `repeat_filter_`.
   net::Timer block_timer_;    ///< Blocks the service if the earlier run's warm command survives.
 };
 

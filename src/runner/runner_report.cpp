@@ -254,6 +254,8 @@ StateFacts state_facts_of(const RunnerFacts& facts) {
   it.why_cut_off = facts.lease_source.trouble();
   facts.lease_source.add_facts(it);
   if (facts.is_stopping) it.why_unready = it.why_cut_off = "";
+  it.stable_at = supervisor.service().running_since() + supervise::RestartPolicy::stable_uptime;
+  it.is_exiting = facts.is_stopping;
   it.might_be_running = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
                         facts.lease_source.has_unconfirmed_stop();
   if (it.might_be_running && !facts.lease_source.has_lease()) {

@@ -27,6 +27,8 @@ struct StateFacts {
   std::string why_cut_off{};  ///< Why this machine cannot reach its node, a quorum or its store.
   bool awaits_cause = false;  ///< A more precise `start_cause` is expected soon.
   bool might_be_running = false;  ///< The service's last stop has not been confirmed.
+  Instant stable_at{};  ///< When the service's latest start is old enough to count as a success.
+  bool is_exiting = false;  ///< The runner is about to exit.
 };
 
 /// Picks out the changes in a runner's state that are worth a notification. It skips transient

@@ -46,9 +46,7 @@ void Service::start_next(Step& step) {
   } else if (state_.is(State::start_hook)) {
     step.out.request = Request::start_hook;
   } else if (!has_command_ || is_warm_) {
-    step.set(state_, State::running);
-    step.out.status_changed = true;
-    health_.start(step);
+    enter_running(step);
   } else if (state_.is(State::start_command)) {
     step.out.request = Request::start_command;
   }
@@ -142,8 +140,13 @@ void Service::on_command_start(Step& step) {
   step.info("command", "starting the command");
   step.out.status_changed = true;
   is_warm_running_ = is_warm_;
-  if (is_warm_) return;
+  if (!is_warm_) enter_running(step);
+}
+
+void Service::enter_running(Step& step) {
+  if (!state_.is(State::running)) running_since_ = step.in.now;
   step.set(state_, State::running);
+  step.out.status_changed = true;
   health_.start(step);
 }
 

@@ -111,6 +111,8 @@ class Service {
   [[nodiscard]] bool is_stable(Instant now) const {
     return is_command_running() && policy_.uptime(now) >= RestartPolicy::stable_uptime;
   }
+  /// When the service last entered State::running.
+  [[nodiscard]] Instant running_since() const { return running_since_; }
   /// A clause that describes how the command keeps exiting. Empty: it has not exited prematurely
   /// twice in a row, or has since become stable.
   [[nodiscard]] std::string crash_loop_text(Instant now) const;
@@ -136,12 +138,14 @@ class Service {
  private:
   [[nodiscard]] Duration hook_timeout(const Step& step) const;
   void on_command_start(Step& step);
+  void enter_running(Step& step);
   void note_exit(Step& step, const keeper::ProgramExited& exit);
   void restart_or_offer(Step& step, int exit_code);
 
   bool has_command_;
   bool is_warm_;
   StateMachine<ServiceStates> state_;
+  Instant running_since_;
   bool has_addresses_ = false;
   bool is_warm_running_ = false;  ///< The warm command is running, regardless of `state_`.
   RestartPolicy policy_;
