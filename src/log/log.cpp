@@ -133,8 +133,12 @@ void Log::violations(const std::vector<std::string_view>& invariants) {
 
 void Log::repeat(LogLevel level, std::string_view event, const std::string& topic,
                  std::string_view message, Instant now) {
-  if (!is_enabled(level)) return;
-  const auto due = throttle_.admit(topic, {level, std::string{event}, std::string{message}}, now);
+  repeat(topic, {level, std::string{event}, std::string{message}}, now);
+}
+
+void Log::repeat(const std::string& topic, LogThrottle::Entry line, Instant now) {
+  if (!is_enabled(line.level)) return;
+  const auto due = throttle_.admit(topic, std::move(line), now);
   if (due) write(*due);
   flush_overdue(now);
 }
@@ -148,11 +152,15 @@ void Log::flush_overdue(Instant now) {
 }
 
 void Log::write(const LogThrottle::DueLine& due) {
-  const auto& [level, event, message] = due.line;
-  if (due.suppressed == 0) return write(level, event, message);
-  const std::string number = std::to_string(due.suppressed);
-  const std::string lines = due.suppressed == 1 ? " similar message" : " similar messages";
-  write(level, event, message + " (" + number + lines + " suppressed)", {{"left_out", number}});
+  std::string message = due.line.message;
+  std::vector<Field> fields;
+  if (due.line.exit_code) fields.push_back({"exit_code", std::to_string(*due.line.exit_code)});
+  if (due.suppressed > 0) {
+    message += fmt::format(" ({} similar {} suppressed)", due.suppressed,
+                           due.suppressed == 1 ? "message" : "messages");
+    fields.push_back({"left_out", std::to_string(due.suppressed)});
+  }
+  write(due.line.level, due.line.event, message, fields);
 }
 
 }  // namespace duckduckgoose

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,7 +23,7 @@ class Log {
     std::string_view key;
     std::string value;
   };
-  using Fields = std::initializer_list<Field>;
+  using Fields = const std::vector<Field>&;
 
   /// `loop` runs the timer that flushes lines suppressed by repeat(). Null: there is no such timer.
   explicit Log(const LogSettings& settings, net::Loop* loop = nullptr);
@@ -61,6 +60,7 @@ class Log {
   /// share one backoff.
   void repeat(LogLevel level, std::string_view event, const std::string& topic,
               std::string_view message, Instant now = net::Loop::now());
+  void repeat(const std::string& topic, LogThrottle::Entry line, Instant now = net::Loop::now());
   void forget(const std::string& topic) { throttle_.forget(topic); }
 
  private:

@@ -23,6 +23,7 @@ class LogThrottle {
     LogLevel level = LogLevel::info;
     std::string event{};
     std::string message{};
+    std::optional<int> exit_code{};  ///< The value of the field `exit_code`, if the line has one.
   };
   struct DueLine {
     Entry line;

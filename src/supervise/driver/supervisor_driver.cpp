@@ -201,7 +201,7 @@ void SupervisorDriver::write(const Effects::LogEntry& entry) {
   if (entry.message.empty()) {
     log.forget(entry.topic);
   } else if (!entry.topic.empty()) {
-    log.repeat(entry.level, entry.event, entry.topic, entry.message, net::Loop::now());
+    log.repeat(entry.topic, {entry.level, entry.event, entry.message, entry.exit_code});
   } else if (entry.exit_code) {
     log.write(entry.level, entry.event, entry.message,
               {{"exit_code", std::to_string(*entry.exit_code)}});

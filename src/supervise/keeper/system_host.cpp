@@ -156,7 +156,10 @@ class SystemHost final : public Host {
   }
 
   void kill_node() override { kill(node_, SIGKILL); }
-  void log_error(const std::string& message) override { log_.error("keeper", message); }
+  /// Each message is its own topic, because no timer here could write a postponed line.
+  void log_error(const std::string& message) override {
+    log_.repeat(LogLevel::error, "keeper", message, message, now());
+  }
   void trace(const Transition& transition) override { log_.transition(transition); }
 
   std::size_t set_proof(Proof proof) override {

@@ -44,7 +44,7 @@ void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interr
     return;
   }
   step.info("hook", phrases.last_hook + " succeeded");
-  for (const char* const topic : {"on-duck", "on-duck starts"}) step.info("hook", "", topic);
+  step.forget({"on-duck", "on-duck starts"});
   backoff_ = backoff_min;
 }
 

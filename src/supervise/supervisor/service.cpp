@@ -12,6 +12,13 @@ namespace {
 /// After a run of this length, Service::keeps_crashing() forgets all earlier crashes.
 constexpr Duration long_run = std::chrono::minutes{2};
 
+// The log topics of the lines that recur while a service stays broken.
+constexpr const char* hook_starts = "on-goose starts";
+constexpr const char* hook_kills = "on-goose timeout";
+constexpr const char* hook_failures = "on-goose";
+constexpr const char* command_starts = "command starts";
+constexpr const char* command_exits = "command exits";
+
 /// Without a command or an on-goose hook, the check monitors something external, such as a cable or
 /// another process, so it needs no start timeout.
 RestartPolicy restart_policy_of(const WorkloadSettings* workload) {
@@ -87,7 +94,7 @@ void Service::on_response(Step& step, Request request, bool ok) {
   }
   if (request == Request::start_hook) {
     policy_.on_hook_start(step.in.now);
-    step.info("hook", "starting the on-goose hook");
+    step.info("hook", "starting the on-goose hook", hook_starts);
     step.wake_after(Timer::start_timeout, hook_timeout(step));
   } else if (request != Request::take_addresses) {
     on_command_start(step);
@@ -112,9 +119,11 @@ Duration Service::hook_timeout(const Step& step) const {
 }
 
 void Service::on_hook_timeout(Step& step) const {
-  step.warn("hook", "killing the on-goose hook because it has run for longer than " +
-                        wire::format_duration(hook_timeout(step)) +
-                        "; increase --start-timeout to give it more time");
+  step.warn("hook",
+            "killing the on-goose hook because it has run for longer than " +
+                wire::format_duration(hook_timeout(step)) +
+                "; increase --start-timeout to give it more time",
+            hook_kills);
   step.out.kill = keeper::ProgramKind::on_goose;
 }
 
@@ -122,7 +131,7 @@ void Service::on_hook_exit(Step& step, int exit_code) {
   if (!state_.is(State::start_hook)) return;
   step.cancel(Timer::start_timeout);
   if (exit_code != 0) {
-    step.warn("hook", "the on-goose hook failed: " + os::describe_exit(exit_code));
+    step.warn("hook", "the on-goose hook failed: " + os::describe_exit(exit_code), hook_failures);
     policy_.on_hook_failure(step.in.now);
     step.out.offer = GiveUpCause::hook_failed;
     return;
@@ -131,16 +140,30 @@ void Service::on_hook_exit(Step& step, int exit_code) {
   policy_.on_hook_success(step.in.now);
   step.resolved_cause = GiveUpCause::hook_failed;
   step.info("hook", "the on-goose hook succeeded");
+  step.forget({hook_starts, hook_kills, hook_failures});
   start_next(step);
 }
 
 void Service::on_command_start(Step& step) {
   policy_.on_command_start(step.in.now);
   ++counts_.starts;
-  step.info("command", "starting the command");
+  is_log_throttled_ = bad_exits_ == RestartPolicy::failures_max;
+  step.info("command", "starting the command", is_log_throttled_ ? command_starts : "");
+  // Nothing else might wake a spare in time for log_recovery().
+  if (is_log_throttled_ && is_warm_)
+    step.wake_after(Timer::warm_restart, RestartPolicy::stable_uptime);
   step.out.status_changed = true;
   is_warm_running_ = is_warm_;
   if (!is_warm_) enter_running(step);
+}
+
+void Service::log_recovery(Step& step) {
+  if (!is_log_throttled_ || !is_stable(step.in.now)) return;
+  is_log_throttled_ = false;
+  step.info("command", "the command has recovered: it has been running for " +
+                           wire::format_duration(RestartPolicy::stable_uptime));
+  step.forget({command_starts, command_exits});
+  step.out.status_changed = true;
 }
 
 void Service::enter_running(Step& step) {
@@ -154,7 +177,9 @@ void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
   const int exit_code = exit.exit_code;
   if (is_active() || is_warm_) note_exit(step, exit);
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
-  step.info("command", "the command exited (" + os::describe_exit(exit_code) + ")");
+  const bool recurs = is_log_throttled_ && bad_exits_ > 1 && !state_.is(State::stopping);
+  step.info("command", "the command exited (" + os::describe_exit(exit_code) + ")",
+            recurs ? command_exits : "");
   step.out.log.back().exit_code = exit_code;
   if (is_warm_) return on_warm_command_lost(step, exit_code);
   health_.stop(step);

@@ -98,6 +98,9 @@ class Service {
     health_.on_exit(step, exit, policy_);
   }
   void on_check_dead(Step& step) { health_.on_dead(step); }
+  /// Logs that a command whose restarts were throttled has become stable. Call it after every
+  /// event.
+  void log_recovery(Step& step);
 
   [[nodiscard]] State state() const { return state_.get(); }
   [[nodiscard]] bool is_active() const { return !state_.is(State::inactive, State::stopping); }
@@ -154,9 +157,10 @@ class Service {
   /// The number of consecutive unexpected exits. Unlike the counts in `policy_`, this one is only
   /// for display.
   int bad_exits_ = 0;
-  std::string last_exit_;   ///< A clause that describes the last such exit.
-  int short_runs_ = 0;      ///< The consecutive failed runs for keeps_crashing(), at most 2.
-  Duration last_uptime_{};  ///< How long the last run of the command lasted.
+  std::string last_exit_;          ///< A clause that describes the last such exit.
+  bool is_log_throttled_ = false;  ///< The command's latest start might not have been logged.
+  int short_runs_ = 0;             ///< The consecutive failed runs for keeps_crashing(), at most 2.
+  Duration last_uptime_{};         ///< How long the last run of the command lasted.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -176,6 +177,10 @@ struct Step {
   }
   void warn(std::string event, std::string message, std::string topic = {}) {
     out.log.push_back({LogLevel::warn, std::move(event), std::move(message), std::move(topic)});
+  }
+  /// Ends the throttling of these topics, so that their next lines are written immediately.
+  void forget(std::initializer_list<const char*> topics) {
+    for (const char* const topic : topics) info({}, {}, topic);
   }
 };
 

@@ -44,6 +44,7 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
   std::visit([&](const auto& it) { on(step, it); }, event);
   if (std::holds_alternative<AboutToSave>(event)) return std::move(step.out);
   if (step.resolved_cause) stand_aside_.forget(*step.resolved_cause);
+  service_.log_recovery(step);
   if (service_.is_stable(inputs.now) && state_.is(State::active)) {
     stand_aside_.forget(GiveUpCause::crash_loop);
     stand_aside_.forget(GiveUpCause::command_failed);

@@ -48,6 +48,10 @@ class States(StatesTest):
         self.assertIn("\nit is failing: its health check is failing: exit code 1\n",
                       self.b.command("status", "--name", self.name)[1])
         self.assertIn('duckduckgoose_name_state{,state="failing"} 1\n', self.metrics(self.a))
+        advice = ("it is not restarted; if it has hung, restart its runner "
+                  f"(`systemctl restart duckduckgoose@{self.name}`)")
+        harness.until("`status --all` says how to restart the program",
+                      lambda: advice in self.b.command("status", "--all", "--json")[1])
         self.switch.touch()
         outage, = harness.until("the service's history lists an outage that has ended", lambda: [
             it for service in self.ask(self.c, "/history?names")["names"]

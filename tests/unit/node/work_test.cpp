@@ -160,7 +160,7 @@ TEST_F(WorkOfGoose, fails_over_from_an_unhealthy_single_node_once_others_join) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(1, workload({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until(
-      [this] { return log.contains("no other node can be the goose, so this node is retrying"); },
+      [this] { return log.contains("no other node can be the goose, so the service stays here"); },
       20s));
   start(2, workload({"command"}, "", "", "check"));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 20s));
