@@ -42,6 +42,8 @@ void Loop::on_signal(std::function<void(int)> f, std::span<const int> /*more*/) 
 
 const wire::Histogram& Loop::delays() const { return impl_->delays; }
 
+wire::Histogram Loop::recent_delays() const { return impl_->delays; }
+
 void Loop::run() {
   while (!std::exchange(impl_->is_stopped, false)) ensure(World::the().run_once());
 }

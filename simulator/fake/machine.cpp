@@ -66,6 +66,7 @@ Result<std::size_t> SystemFiles::write_at(Handle file, std::size_t offset, std::
 Result<void> SystemFiles::truncate(Handle file, std::size_t bytes) {
   return disk().truncate(file, bytes);
 }
+Result<void> SystemFiles::write_back(Handle /*file*/) { return {}; }
 Result<void> SystemFiles::sync(Handle handle) {
   wait_for_disk();
   return disk().sync(handle);

@@ -129,6 +129,17 @@ Result<void> SystemFiles::sync(Handle handle) { return done(::fsync(number(handl
 
 Result<void> SystemFiles::sync_data(Handle file) { return done(::fdatasync(number(file))); }
 
+Result<void> SystemFiles::write_back(Handle file) {
+  constexpr unsigned flags =
+      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  if (::sync_file_range(number(file), 0, 0, flags) == 0) return {};
+  // The kernel reports a write error only once, so the next sync() would not repeat it.
+  const bool is_unsupported =
+      errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == EPERM;
+  if (is_unsupported) return {};
+  return last_error();
+}
+
 Result<Status> SystemFiles::status(Handle file) {
   struct stat found{};
   const int result = ::fstat(number(file), &found);

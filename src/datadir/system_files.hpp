@@ -25,6 +25,10 @@ class SystemFiles final : public Files {
   [[nodiscard]] Result<void> rename(Handle directory, const std::string& from,
                                     const std::string& to) override;
   [[nodiscard]] Result<void> remove(Handle directory, const std::string& name) override;
+
+  /// Sends the file's contents to the disk without making them durable, so that the time taken by
+  /// the next sync() does not depend on the file's size. Does nothing where that is unsupported.
+  [[nodiscard]] static Result<void> write_back(Handle file);
 };
 
 }  // namespace duckduckgoose::datadir

@@ -60,7 +60,10 @@ void Loop::Impl::wait_for_clock() {
 void Loop::Impl::run_due() {
   armed_at_ = Instant::min();
   const Instant time = Loop::now();
-  if (time >= due_at_) delays.add(time - due_at_);  // the timer can fire early
+  if (time >= due_at_) {  // the timer can fire early
+    delays.add(time - due_at_);
+    recent_delays.add(time - due_at_, time);
+  }
   // If a callback schedules a wake-up that is already due, defer that wake-up to the next iteration
   // so that sockets are not starved.
   const std::uint64_t last = serial_;
@@ -117,6 +120,8 @@ void Loop::on_signal(std::function<void(int)> f, std::span<const int> more) {
 }
 
 const wire::Histogram& Loop::delays() const { return impl_->delays; }
+
+wire::Histogram Loop::recent_delays() const { return impl_->recent_delays.get(now()); }
 
 void Loop::run() {
   impl_->io.run();

@@ -95,6 +95,8 @@ class Loop {
 
   /// How late the loop's timers fired, because the process was busy or starved of CPU.
   [[nodiscard]] const wire::Histogram& delays() const;
+  /// The part of delays() that falls within the last wire::RecentHistogram::window.
+  [[nodiscard]] wire::Histogram recent_delays() const;
 
   struct Impl;
   [[nodiscard]] Impl& impl() { return *impl_; }

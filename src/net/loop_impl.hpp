@@ -52,6 +52,7 @@ struct Loop::Impl {
  public:
   std::map<TimerId, std::move_only_function<void()>> timers;
   wire::Histogram delays;
+  wire::RecentHistogram recent_delays;
 };
 
 /// The endpoint as text: "127.0.0.1:4001", "[::1]:4001".

@@ -24,6 +24,26 @@ void Histogram::add(Duration took) {
   sum_ += took;
 }
 
+void Histogram::merge(const Histogram& other) {
+  for (std::size_t i = 0; i < counts_.size(); ++i) counts_.at(i) += other.counts_.at(i);
+  sum_ += other.sum_;
+}
+
+void RecentHistogram::add(Duration took, Instant now) {
+  const auto uptime = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
+  Second& second = seconds_.at(static_cast<std::size_t>(uptime.count()) % seconds_.size());
+  if (second.began != Instant{uptime}) second = {.began = Instant{uptime}};
+  second.durations.add(took);
+}
+
+Histogram RecentHistogram::get(Instant now) const {
+  Histogram all;
+  for (const Second& it : seconds_) {
+    if (now - it.began < window) all.merge(it.durations);
+  }
+  return all;
+}
+
 std::string_view content_type_of(MetricsFormat format) {
   return format == MetricsFormat::openmetrics
              ? "application/openmetrics-text; version=1.0.0; charset=utf-8"

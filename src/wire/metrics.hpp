@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <initializer_list>
 #include <map>
@@ -37,6 +38,7 @@ class Histogram {
   static_assert(bounds.back() == std::chrono::seconds{50});
 
   void add(Duration took);
+  void merge(const Histogram& other);
 
   /// The non-cumulative count for each bucket, whose upper bound is inclusive. The last entry
   /// counts durations above the highest bound.
@@ -48,6 +50,22 @@ class Histogram {
  private:
   std::array<std::uint64_t, bounds.size() + 1> counts_{};
   Duration sum_{0};
+};
+
+/// Counts the durations of the last `window`, and forgets them one second at a time.
+class RecentHistogram {
+ public:
+  static constexpr std::chrono::seconds window{15};
+
+  void add(Duration took, Instant now);
+  [[nodiscard]] Histogram get(Instant now) const;
+
+ private:
+  struct Second {
+    Instant began{};
+    Histogram durations{};
+  };
+  std::array<Second, window.count()> seconds_{};
 };
 
 /// The text format of the metrics. Both formats have the same samples, and differ in their metadata

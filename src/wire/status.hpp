@@ -100,7 +100,7 @@ struct CriticalHost {
   bool operator==(const CriticalHost&) const = default;
 };
 
-/// How many events of one kind, such as saves, have occurred since the node started, and how many
+/// How many events of one kind, such as saves, have occurred in some period, and how many
 /// of them were slow. An event is slow if it took more than a tenth of the election timeout
 /// (Status::promise_ms).
 struct SlowEventCounts {
@@ -133,8 +133,9 @@ struct ForeignNode {
 
 /// A node's diagnostic data, which `status --all` inspects for problems on that machine.
 struct Diagnostics {
-  SlowEventCounts saves{};   ///< Saves of the node's state file.
-  SlowEventCounts timers{};  ///< The node's timers, which count as slow if they fired late.
+  SlowEventCounts saves{};  ///< The saves of the state file since the node started.
+  /// The node's timers since it started, which count as slow if they fired late.
+  SlowEventCounts timers{};
   /// The round trip to each voter. Empty: the node is not the goose.
   std::vector<RoundTrip> round_trips{};
   /// The services that have a runner (a `run --name` process) on the node's machine.
@@ -156,6 +157,10 @@ struct Diagnostics {
   bool lacks_address = false;
   /// The connected voters that this node sees at one of their own addresses, without NAT.
   std::vector<NodeId> seen_directly{};
+  /// The latest writes of the state file and the history. None: the node runs an older version.
+  std::optional<SlowEventCounts> recent_writes{};
+  /// The timers of the last RecentHistogram::window. None: the node runs an older version.
+  std::optional<SlowEventCounts> recent_timers{};
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

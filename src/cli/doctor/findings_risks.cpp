@@ -7,6 +7,7 @@
 #include "names/messages.hpp"
 #include "os/platform.hpp"
 #include "wire/duration.hpp"
+#include "wire/metrics.hpp"
 
 /// The rules for risks that have not caused harm yet.
 namespace duckduckgoose::cli::rules {
@@ -15,12 +16,25 @@ namespace {
 /// Clocks synchronised by NTP differ by less than this.
 constexpr Duration clock_difference_min = std::chrono::seconds{2};
 
-/// "since the node started, 3 of 9 writes took more than 100 ms"
+/// "3 of 9 writes took more than 100 ms"
 std::string share_text(const wire::SlowEventCounts& slowness, const std::string& noun,
                        const std::string& verb, Duration promise) {
-  return "since the node started, " + std::to_string(slowness.slow) + " of " +
-         std::to_string(slowness.all) + " " + noun + " " + verb + " more than " +
-         wire::format_duration(promise / 10);
+  return std::to_string(slowness.slow) + " of " + std::to_string(slowness.all) + " " + noun + " " +
+         verb + " more than " + wire::format_duration(promise / 10);
+}
+
+std::string slow_writes_text(const wire::Diagnostics& figures, Duration promise) {
+  if (figures.recent_writes)
+    return share_text(*figures.recent_writes, "recent writes", "took", promise);
+  return "since the node started, " + share_text(figures.saves, "writes", "took", promise);
+}
+
+std::string late_timers_text(const wire::Diagnostics& figures, Duration promise) {
+  const std::string period =
+      figures.recent_timers ? "in the last " + wire::format_duration(wire::RecentHistogram::window)
+                            : "since the node started";
+  const wire::SlowEventCounts timers = figures.recent_timers.value_or(figures.timers);
+  return period + ", " + share_text(timers, "internal timers", "were delayed by", promise);
 }
 
 /// The longest election timeout that `set promise` accepts in this cluster.
@@ -68,28 +82,27 @@ void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& fou
   }
 }
 
-/// The threshold is a tenth of the election timeout, as documented in docs/monitoring.md. The
-/// counters are cumulative since the node started, so it takes a large share of slow events to tell
-/// a slow machine from a one-off stall.
+/// The threshold is a tenth of the election timeout, as documented in docs/monitoring.md. It
+/// takes a large share of slow events to tell a slow machine from a one-off stall. Older versions
+/// report only their totals since the node started.
 void find_slow(const Evidence& it, Findings& found) {
   constexpr std::uint64_t saves_part = 4;
   constexpr std::uint64_t timers_part = 10;
   for (const ProbedNode* const member : it.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
-    const wire::SlowEventCounts& saves = member->diagnostics.saves;
-    const wire::SlowEventCounts& timers = member->diagnostics.timers;
+    const wire::Diagnostics& figures = member->diagnostics;
+    const wire::SlowEventCounts saves = figures.recent_writes.value_or(figures.saves);
+    const wire::SlowEventCounts timers = figures.recent_timers.value_or(figures.timers);
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
     const bool is_next = it.goose && may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
     if (saves.slow > 1 && saves.slow * saves_part >= saves.all) {
       found.add("slow_disk", member->address,
-                "has a slow disk: " + share_text(saves, "writes", "took", promise), cordon);
+                "has a slow disk: " + slow_writes_text(figures, promise), cordon);
     }
     if (timers.slow > 1 && timers.slow * timers_part >= timers.all) {
       found.add("busy", member->address,
-                "is on an overloaded machine: " +
-                    share_text(timers, "internal timers", "were delayed by", promise),
-                cordon);
+                "is on an overloaded machine: " + late_timers_text(figures, promise), cordon);
     }
     find_slow_voters(it, *member, found);
   }

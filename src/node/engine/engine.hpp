@@ -15,6 +15,7 @@
 #include "net/loop.hpp"
 #include "node/context/context.hpp"
 #include "node/engine/step_watcher.hpp"
+#include "node/history/recent_writes.hpp"
 #include "raft/raft.hpp"
 #include "supervise/driver/keeper_channel.hpp"
 #include "wire/metrics.hpp"
@@ -125,6 +126,7 @@ class Engine {
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
   /// The latency of saving the record.
   [[nodiscard]] const wire::Histogram& save_latency() const { return save_latency_; }
+  [[nodiscard]] const RecentWrites& recent_saves() const { return recent_saves_; }
   /// The faster of the last two saves, so that a single stall, such as a frozen file system, does
   /// not count as a slow disk. 0: there was no save in the last minute.
   [[nodiscard]] Duration save_time() const {
@@ -235,6 +237,7 @@ class Engine {
   /// The record as of the last refresh_record(), which skips the save if nothing has changed.
   std::optional<Record> last_refreshed_;
   wire::Histogram save_latency_;
+  RecentWrites recent_saves_;
   bool is_processing_ = false;  ///< A step is in progress, so new events are queued.
   /// True if the voters might need to change, so reconcile_once() must run.
   bool is_reconcile_due_ = false;

@@ -14,8 +14,23 @@ namespace duckduckgoose::node {
 
 namespace {
 
-datadir::Result<void> replace_file(const std::string& parent, const std::string& name,
-                                   std::string_view text, BackgroundFile::Durability durability) {
+/// When the sync of a file began and ended.
+struct SyncTime {
+  Instant began;
+  Instant ended;
+};
+
+datadir::Result<SyncTime> timed_sync(datadir::SystemFiles& files, datadir::Handle file) {
+  if (auto sent = datadir::SystemFiles::write_back(file); !sent)
+    return std::unexpected{sent.error()};
+  const Instant began = net::Loop::now();
+  if (auto synced = files.sync(file); !synced) return std::unexpected{synced.error()};
+  return SyncTime{began, net::Loop::now()};
+}
+
+datadir::Result<SyncTime> replace_file(const std::string& parent, const std::string& name,
+                                       std::string_view text,
+                                       BackgroundFile::Durability durability) {
   datadir::SystemFiles files;
   const auto opened = files.open_directory(parent);
   if (!opened) return std::unexpected{opened.error()};
@@ -23,13 +38,16 @@ datadir::Result<void> replace_file(const std::string& parent, const std::string&
   const auto made = files.open(directory.handle(), name + ".new", datadir::Mode::replace);
   if (!made) return std::unexpected{made.error()};
   const datadir::OpenFile file{files, *made};
-  if (auto put = datadir::write_all(files, file.handle(), text); !put) return put;
+  if (auto put = datadir::write_all(files, file.handle(), text); !put)
+    return std::unexpected{put.error()};
   // Without this sync, a power failure could leave the renamed file empty.
-  if (auto synced = files.sync(file.handle()); !synced) return synced;
+  const auto synced = timed_sync(files, file.handle());
+  if (!synced) return synced;
   auto renamed = files.rename(directory.handle(), name + ".new", name);
-  return renamed && durability == BackgroundFile::Durability::synced
-             ? files.sync(directory.handle())
-             : renamed;
+  if (renamed && durability == BackgroundFile::Durability::synced)
+    renamed = files.sync(directory.handle());
+  if (!renamed) return std::unexpected{renamed.error()};
+  return synced;
 }
 
 }  // namespace
@@ -43,6 +61,7 @@ struct BackgroundFile::Shared {
   std::optional<std::string> due;  ///< The next text to write.
   bool has_thread = false;
   std::error_code write_error;
+  RecentWrites recent_writes;
 
   [[nodiscard]] std::string path() const { return parent + "/" + name; }
 
@@ -53,6 +72,7 @@ struct BackgroundFile::Shared {
       const auto done = replace_file(parent, name, *text, durability);
       lock.lock();
       write_error = done ? std::error_code{} : done.error();
+      if (done) recent_writes.add(done->began, done->ended);
     }
     has_thread = false;
     is_done.notify_all();
@@ -112,6 +132,11 @@ bool BackgroundFile::is_writing() const {
 std::error_code BackgroundFile::write_error() const {
   const std::scoped_lock lock{shared_->mutex};
   return shared_->write_error;
+}
+
+RecentWrites BackgroundFile::recent_writes() const {
+  const std::scoped_lock lock{shared_->mutex};
+  return shared_->recent_writes;
 }
 
 }  // namespace duckduckgoose::node

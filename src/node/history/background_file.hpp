@@ -7,6 +7,7 @@
 
 #include "base/types.hpp"
 #include "datadir/files.hpp"
+#include "node/history/recent_writes.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::node {
@@ -40,6 +41,9 @@ class BackgroundFile {
 
   /// The error from the last write. Empty: it succeeded, or is still in progress.
   [[nodiscard]] std::error_code write_error() const;
+  /// How long the disk took to sync the latest successful writes. This excludes the transfer of the
+  /// text, because a large file is no sign of a slow disk.
+  [[nodiscard]] RecentWrites recent_writes() const;
 
   static constexpr Duration final_write_timeout = std::chrono::seconds{1};
 

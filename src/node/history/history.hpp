@@ -73,6 +73,7 @@ class History {
 
   /// The error from the last write. Empty: it succeeded, or is still in progress.
   [[nodiscard]] std::error_code write_error() const { return file_.write_error(); }
+  [[nodiscard]] RecentWrites recent_writes() const { return file_.recent_writes(); }
 
   /// Writes any unsaved changes immediately. Call this when the node shuts down.
   void finish();
@@ -83,7 +84,7 @@ class History {
   static constexpr Duration save_delay = std::chrono::seconds{2};
   /// How often the file is written even if nothing has changed. If this node and the goose die
   /// together, the modification time tells the next run roughly when the tenure ended. The periodic
-  /// write also detects a failed disk.
+  /// write also detects a failed or slow disk.
   static constexpr Duration touch_interval = std::chrono::minutes{1};
   /// If this node hears of the next goose within this time of losing the previous one, the measured
   /// times are treated as exact even if it did not vote. Otherwise they are a guess.

@@ -45,6 +45,13 @@ bool lacks_own_address(const Context& context) {
          address->host != context.link_host && !net::is_local_ip(address->host);
 }
 
+/// An idle node never saves its state, but it does write its history once a minute.
+wire::Histogram recent_write_latency(const StatusInputs& inputs) {
+  RecentWrites writes = inputs.context.history.recent_writes();
+  writes.merge(inputs.engine.recent_saves());
+  return writes.latency(net::Loop::now());
+}
+
 wire::Diagnostics figures_of(const StatusInputs& inputs) {
   const Configuration& config = inputs.engine.config();
   const auto slowness_in = [&config](const wire::Histogram& all) {
@@ -55,7 +62,9 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   };
   wire::Diagnostics figures{.saves = slowness_in(inputs.engine.save_latency()),
                             .timers = slowness_in(inputs.context.loop.delays()),
-                            .delays = true};
+                            .delays = true,
+                            .recent_writes = slowness_in(recent_write_latency(inputs)),
+                            .recent_timers = slowness_in(inputs.context.loop.recent_delays())};
   for (const Metrics::RoundTrip& it : inputs.metrics.round_trips) {
     if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
   }

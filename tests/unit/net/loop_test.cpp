@@ -155,6 +155,7 @@ TEST(Loop, measures_how_late_timers_fire) {
   while (Loop::now() < begin + 60ms) continue;
   loop.run();
   EXPECT_GE(loop.delays().sum(), 50ms);
+  EXPECT_EQ(loop.recent_delays().sum(), loop.delays().sum());
   const Duration before = loop.delays().sum();
   loop.wake_at(Instant::min(), [&] { loop.stop(); });
   loop.run();

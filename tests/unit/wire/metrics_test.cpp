@@ -96,5 +96,18 @@ TEST(Histogram, is_written_with_cumulative_buckets) {
       << text;
 }
 
+TEST(RecentHistogram, forgets_durations_that_have_left_its_window) {
+  const Instant began{10h};
+  RecentHistogram recent;
+  recent.add(1us, began);
+  recent.add(2us, began + 500ms);
+  recent.add(4us, began + 10s);
+  EXPECT_EQ(recent.get(began + 14s).counts().front(), 3U);
+  EXPECT_EQ(recent.get(began + 15s).sum(), 4us);
+  recent.add(8us, began + 15s);
+  EXPECT_EQ(recent.get(began + 15s).sum(), 12us);
+  EXPECT_EQ(recent.get(began + 1h).sum(), 0us);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::wire
