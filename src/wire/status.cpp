@@ -28,7 +28,8 @@ BOOST_DESCRIBE_STRUCT(ForeignNode, (), (address, cluster_id))
 BOOST_DESCRIBE_STRUCT(Diagnostics, (),
                       (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
                        disk_full, delays, disabled, foreign_node, lapses, lacks_address,
-                       seen_directly, recent_writes, recent_timers))
+                       seen_directly, recent_writes, recent_timers, promotable_observers,
+                       slow_observers))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
@@ -53,6 +54,8 @@ template <>
 inline constexpr bool omit_if_default<&Diagnostics::lacks_address> = true;
 template <>
 inline constexpr bool omit_if_default<&Diagnostics::seen_directly> = true;
+template <>
+inline constexpr bool omit_if_default<&Diagnostics::slow_observers> = true;
 template <>
 inline constexpr bool is_lenient<Status> = true;
 template <>

@@ -109,7 +109,7 @@ struct SlowEventCounts {
   bool operator==(const SlowEventCounts&) const = default;
 };
 
-/// How long a voter took to acknowledge the last heartbeat.
+/// How long a node took to acknowledge the last heartbeat.
 struct RoundTrip {
   NodeId id{};
   Duration took{};
@@ -161,6 +161,11 @@ struct Diagnostics {
   std::optional<SlowEventCounts> recent_writes{};
   /// The timers of the last RecentHistogram::window. None: the node runs an older version.
   std::optional<SlowEventCounts> recent_timers{};
+  /// How many observers could replace a voter. None: the node is not the goose, or runs an older
+  /// version.
+  std::optional<std::uint64_t> promotable_observers{};
+  /// The observers whose votes the cluster needs, but that respond too slowly to be promoted.
+  std::vector<RoundTrip> slow_observers{};
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

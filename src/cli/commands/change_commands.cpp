@@ -69,6 +69,18 @@ Expected<int> ask_change(const ParsedCommand& call, const TargetNode& node, std:
       send_request(*by_operator, method, with_node_check(*by_operator, target), body), consequence);
 }
 
+/// The goose's status with its figures, relayed if this machine cannot reach the goose. If that
+/// fails too, the result is the status in `known`.
+wire::Status goose_status_with_figures(const GooseResponse& known) {
+  const wire::Status& status = known.status;
+  if (!status.goose) return status;
+  const NodeId goose = status.goose->id;
+  const std::string target =
+      goose == status.id ? "/status?figures" : "/peers/" + wire::to_text(goose) + "/status";
+  const auto response = fetch(known.node, target, wire::parse_status);
+  return response ? response->second : status;
+}
+
 /// Removes a node, and prints how many failures the cluster can then survive. A removal is
 /// irreversible, so the user must confirm it if the remaining voters could not survive any failure.
 Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& node, NodeId gone) {
@@ -76,7 +88,7 @@ Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& node, Nod
   if (!own) return std::unexpected(own.error());
   const auto goose = fetch_goose_status(call.values, node, std::move(own->status));
   if (!goose) return std::unexpected(goose.error());
-  const wire::Status& status = goose->status;
+  const wire::Status status = goose_status_with_figures(*goose);
   const FaultTolerance tolerance = tolerance_without(status, gone);
   if (is_removal_risky(status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);

@@ -5,6 +5,15 @@
 #include "cli/client/status_text.hpp"
 
 namespace duckduckgoose::cli {
+namespace {
+
+/// An older goose does not say which observers it could promote, so any of them is assumed to do.
+bool has_promotable_observer(const wire::Status& status) {
+  const auto promotable = status.figures ? status.figures->promotable_observers : std::nullopt;
+  return promotable.value_or(status.observers.value_or(0)) > 0;
+}
+
+}  // namespace
 
 FaultTolerance tolerance_without(const wire::Status& status, NodeId gone) {
   const std::uint64_t before = status.tolerates.value_or(0);
@@ -17,7 +26,7 @@ FaultTolerance tolerance_without(const wire::Status& status, NodeId gone) {
   }
   --voters;
   const bool is_even = voters % 2 == 0;
-  if (is_even && status.observers.value_or(0) > 0) {
+  if (is_even && has_promotable_observer(status)) {
     ++voters;
     ++connected;
   } else if (is_even && voters > 0) {

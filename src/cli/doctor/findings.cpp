@@ -432,18 +432,21 @@ std::vector<wire::Finding> diagnose(const ProbeResults& results) {
 }
 
 std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
+  const rules::Evidence evidence{
+      .results = results, .members = responding_members(results), .goose = find_goose(results)};
   rules::Findings found;
-  rules::note_lapses(responding_members(results), found);
-  for (const ProbedNode* const member : responding_members(results)) {
+  rules::note_slow_observers(evidence, found);
+  rules::note_lapses(evidence.members, found);
+  for (const ProbedNode* const member : evidence.members) {
     for (const wire::Note& it : member->diagnostics.notes) {
       found.add("settings", member->address,
                 "reports" + (it.name ? " for service " + *it.name : "") + ": " + it.what, {});
     }
   }
-  rules::note_services(responding_members(results), found);
+  rules::note_services(evidence.members, found);
   rules::note_disabled_services(results, found);
   rules::note_jobs(results, found);
-  rules::note_lost_addresses(responding_members(results), found);
+  rules::note_lost_addresses(evidence.members, found);
   rules::note_untested_pairs(results, found);
   return std::move(found).all();
 }

@@ -134,6 +134,8 @@ void find_services_without_spare(const Evidence& it, Findings& found);
 /// Finds risks that have not caused harm yet: slow machines, a host with too many voters, old
 /// versions, mismatched workloads and clock skew.
 void find_risks(const Evidence& it, Findings& found);
+/// Adds a note for each node that would be a voter if it responded faster.
+void note_slow_observers(const Evidence& it, Findings& found);
 
 }  // namespace rules
 }  // namespace duckduckgoose::cli

@@ -4,9 +4,11 @@
 
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
+#include "membership/reconcile.hpp"
 #include "names/messages.hpp"
 #include "os/platform.hpp"
 #include "wire/duration.hpp"
+#include "wire/ids.hpp"
 #include "wire/metrics.hpp"
 
 /// The rules for risks that have not caused harm yet.
@@ -53,12 +55,20 @@ Duration promise_for(const Evidence& it, Duration round_trip) {
   return std::min((wanted + step - Duration{1}) / step * step, longest);
 }
 
+/// The election timeout that suits the slowest of the goose's slow observers. 0: there is none.
+Duration promise_for_observers(const Evidence& it, const ProbedNode& goose) {
+  Duration slowest{0};
+  for (const wire::RoundTrip& trip : goose.diagnostics.slow_observers)
+    slowest = std::max(slowest, trip.took);
+  return promise_for(it, slowest);
+}
+
 /// Only the goose measures round trips. All findings get the same command, so that running one
 /// cannot undo another.
 void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& found) {
   const Duration promise = capped_duration(goose.status->promise_ms.value_or(0));
   std::vector<std::pair<std::string, Duration>> slow;
-  Duration needed{0};
+  Duration needed = promise_for_observers(it, goose);
   for (const auto& [voter, took] : goose.diagnostics.round_trips) {
     const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
     if (at == it.results.nodes.end() || took < promise / 10) continue;
@@ -265,6 +275,31 @@ void find_risks(const Evidence& it, Findings& found) {
   for (const auto rule : {find_wiped_voters, find_full_disks, find_slow, find_short_lease,
                           find_fatal_host, find_old_versions, find_other_jobs, find_wrong_clocks}) {
     rule(it, found);
+  }
+}
+
+void note_slow_observers(const Evidence& it, Findings& found) {
+  for (const ProbedNode* const member : it.members) {
+    const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
+    const Duration needed = promise_for_observers(it, *member);
+    for (const auto& [id, took] : member->diagnostics.slow_observers) {
+      std::string text = "does not vote because it takes " + wire::format_duration(took) +
+                         " to respond to the goose, and a new voter must respond within " +
+                         wire::format_duration(membership::promote_within(promise));
+      Remedy remedy;
+      if (took < membership::promote_within(needed)) {
+        remedy.command = "duckduckgoose set promise " + wire::to_text(needed);
+        text += "; to let it vote, run `" + *remedy.command + "`";
+      } else {
+        text +=
+            "; it needs a faster connection, because this cluster's election timeout cannot "
+            "exceed " +
+            wire::to_text(needed);
+      }
+      const wire::MemberStatus* const listed = member->status->find(id);
+      found.add("slow_observer", listed != nullptr ? listed->address : wire::short_id(id), text,
+                remedy);
+    }
   }
 }
 

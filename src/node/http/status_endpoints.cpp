@@ -68,6 +68,7 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   for (const Metrics::RoundTrip& it : inputs.metrics.round_trips) {
     if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
   }
+  show_promotable_observers(inputs, figures, net::Loop::now());
   figures.lacks_address = config.has(inputs.engine.id()) && lacks_own_address(inputs.context);
   for (const Member& it : config.members) {
     if (inputs.local.member_addresses().is_seen_directly(it.id))

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "membership/reconcile.hpp"
 #include "names/messages.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "wire/cause.hpp"
@@ -119,6 +120,7 @@ void Metrics::record_acks(const Leader& leader, Duration promise, Instant now) {
       known->sent_at = it.heard_at;
       known->took = now - it.heard_at;
       if (known->took < round_trip_max(promise)) known->in_time_at = now;
+      if (known->took < membership::promote_within(promise)) known->prompt_at = now;
     }
   }
 }
@@ -128,6 +130,15 @@ bool Metrics::is_too_slow(NodeId voter, Duration promise, Instant now) const {
   const auto it = std::ranges::find(round_trips, voter, &RoundTrip::voter);
   return it != round_trips.end() && it->took >= round_trip_max(promise) &&
          now - it->in_time_at >= 2 * promise;
+}
+
+std::optional<Duration> Metrics::round_trip_barring_promotion(NodeId observer, Duration promise,
+                                                              Instant now) const {
+  const auto it = std::ranges::find(round_trips, observer, &RoundTrip::voter);
+  if (it == round_trips.end() || it->took < membership::promote_within(promise))
+    return std::nullopt;
+  const bool was_prompt = it->prompt_at && now - *it->prompt_at < 2 * promise;
+  return was_prompt ? std::nullopt : it->took;
 }
 
 void Metrics::record_slack(Duration slack, Instant now) {

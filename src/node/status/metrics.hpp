@@ -43,6 +43,10 @@ struct Metrics {
 
   /// True if all of the voter's recent round trips were too long to keep a lease.
   [[nodiscard]] bool is_too_slow(NodeId voter, Duration promise, Instant now) const;
+  /// The observer's latest round trip, if all of its recent ones were too long for a promotion.
+  [[nodiscard]] std::optional<Duration> round_trip_barring_promotion(NodeId observer,
+                                                                     Duration promise,
+                                                                     Instant now) const;
 
   /// The elections that this node has started, by kind.
   wire::Tally elections{{"pre_vote", 0}, {"vote", 0}};
@@ -75,8 +79,11 @@ struct Metrics {
     /// When the voter last responded quickly enough to keep a lease, or else when it first
     /// responded.
     Instant in_time_at{};
+    /// When the node last responded quickly enough to be promoted. None: it never has.
+    std::optional<Instant> prompt_at{};
   };
-  std::vector<RoundTrip> round_trips;  ///< One for each other voter. Empty on a duck.
+  /// One for each voter or observer that has acknowledged a round. Empty on a duck.
+  std::vector<RoundTrip> round_trips;
 
   // The state after the previous step, for comparison with the next one.
   std::optional<Term> goose_term;  ///< The term of the last goose that this node saw.

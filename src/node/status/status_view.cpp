@@ -353,6 +353,33 @@ wire::MembersPage members_of(const StatusInputs& inputs, NodeId after, std::size
   return page;
 }
 
+void show_promotable_observers(const StatusInputs& inputs, wire::Diagnostics& figures,
+                               Instant now) {
+  if (!inputs.engine.leads(now)) return;
+  const Configuration& config = inputs.engine.config();
+  bool is_voter_missing = false;
+  std::uint64_t promotable = 0;
+  std::vector<wire::RoundTrip> slow;
+  // Only a node that receives the heartbeat rounds can be promoted.
+  for (const NodeId id : inputs.engine.raft().heartbeat_targets()) {
+    const wire::MemberStatus it = member_of(inputs, id, goose_of(inputs, now), {}, now);
+    if (it.voter && !it.connected) is_voter_missing = true;
+    const membership::Profile* const profile = inputs.engine.profile_of(id);
+    const bool declines = profile != nullptr && profile->observer_only;
+    if (it.voter || !it.connected || declines || is_too_old(inputs, id)) continue;
+    if (const auto took = inputs.metrics.round_trip_barring_promotion(id, config.promise, now)) {
+      slow.push_back({id, *took});
+    } else {
+      ++promotable;
+    }
+  }
+  figures.promotable_observers = promotable;
+  const bool lacks_replacement = is_voter_missing && promotable == 0;
+  const bool has_room_for_pair = std::ssize(config.members) + 2 <= config.limits.voters;
+  const bool lacks_pair = has_room_for_pair && promotable < 2 && promotable + slow.size() >= 2;
+  if (lacks_replacement || lacks_pair) figures.slow_observers = std::move(slow);
+}
+
 wire::Status node_status(const StatusInputs& inputs) {
   const Record& record = inputs.engine.record();
   return {.id = record.node.id,

@@ -68,6 +68,15 @@ TEST(FaultTolerance, after_a_removal_does_not_count_on_a_slow_voter) {
   EXPECT_EQ(tolerance_without(status, status.members[0].id).after, 1U);
 }
 
+TEST(FaultTolerance, after_a_removal_counts_only_on_an_observer_that_can_be_promoted) {
+  wire::Status status = status_with(3, 1, true);
+  status.figures = wire::Diagnostics{.promotable_observers = 0};
+  EXPECT_EQ(tolerance_without(status, NodeId{silent}).after, 0U);
+  EXPECT_TRUE(is_removal_risky(status, NodeId{silent}));
+  status.figures->promotable_observers = 1;
+  EXPECT_EQ(tolerance_without(status, NodeId{silent}).after, 1U);
+}
+
 TEST(FaultTolerance, change_is_described_in_one_sentence) {
   EXPECT_EQ(to_text({2, 1}), "The cluster now survives 1 failure (previously it could survive 2).");
   EXPECT_EQ(to_text({1, 0}),

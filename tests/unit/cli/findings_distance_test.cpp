@@ -71,5 +71,22 @@ TEST(SlowVoter, is_not_to_be_restarted_if_the_network_made_the_request_time_out)
   EXPECT_THAT(commands_in(results), ElementsAre("ping c"));
 }
 
+TEST(SlowObserver, gets_a_note_with_the_election_timeout_that_would_let_it_vote) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].diagnostics.slow_observers = {{c, 250ms}};
+  EXPECT_EQ(collect_notes(results).at(0).what,
+            "c:4001 does not vote because it takes 250 ms to respond to the goose, and a new voter "
+            "must respond within 200 ms; to let it vote, run `duckduckgoose set promise 3s`");
+  EXPECT_THAT(commands_in(results), testing::IsEmpty());
+}
+
+TEST(SlowObserver, gets_no_command_if_the_longest_election_timeout_would_not_help) {
+  ProbeResults results = test::three_nodes();
+  results.services = {{.name = "mail"}};
+  results.nodes[1].diagnostics.slow_observers = {{c, 1s}};
+  EXPECT_THAT(collect_notes(results).at(0).what, testing::EndsWith("cannot exceed 5s"));
+  EXPECT_EQ(collect_notes(results).at(0).command, std::nullopt);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli

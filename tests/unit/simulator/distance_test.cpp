@@ -234,5 +234,53 @@ TEST_F(SlowWitness, is_reported_only_as_unreachable_once_it_is_dead) {
   EXPECT_EQ(dead.slow, std::nullopt);
 }
 
+/// A pair whose witness is too far away to be promoted, and has lost its data.
+struct WipedWitness : SlowWitness {
+  WipedWitness() {
+    after(1s, 250);
+    it.nodes.wipe(2);
+    it.nodes.start(2);
+    it.nodes.run_for(40s);
+  }
+
+  std::string ask_goose(net::Method method, const std::string& target,
+                        const std::string& body = {}) {
+    std::optional<std::string> result;
+    fake::ask({.from = goose,
+               .to = goose,
+               .port = 4001,
+               .method = method,
+               .target = target,
+               .body = body},
+              10s, [&](const auto& response) { result = response ? response->body : ""; });
+    EXPECT_TRUE(it.nodes.run_until([&] { return result.has_value(); }, 20s));
+    return result.value();
+  }
+
+  wire::Diagnostics figures() {
+    return wire::parse_status(ask_goose(net::Method::get, "/status?figures"))
+        .value()
+        .figures.value();
+  }
+};
+
+TEST_F(WipedWitness, is_reported_as_too_slow_until_the_election_timeout_is_raised) {
+  EXPECT_EQ(figures().promotable_observers, 0U);
+  EXPECT_EQ(figures().slow_observers.at(0).id, it.nodes[2].node->id());
+  ask_goose(net::Method::post, "/settings", R"({"promise_ms":4000})");
+  EXPECT_EQ(after(10s, 250).tolerates, 1U);
+  EXPECT_TRUE(figures().slow_observers.empty());
+}
+
+TEST_F(WipedWitness, is_reported_with_a_single_voter_only_if_more_voters_are_wanted) {
+  ask_goose(net::Method::post, "/settings", R"({"voters":1})");
+  ASSERT_EQ(after(5s, 250).voters, 1U);
+  EXPECT_TRUE(figures().slow_observers.empty());
+  ask_goose(net::Method::post, "/settings", R"({"voters":3})");
+  ASSERT_EQ(after(5s, 250).voters, 1U);
+  EXPECT_EQ(figures().promotable_observers, 1U);
+  EXPECT_EQ(figures().slow_observers.size(), 1U);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::sim
