@@ -2,10 +2,12 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 /// Files used by duckduckgoose@NAME, the systemd unit for one service's runner.
 namespace duckduckgoose::os {
@@ -16,17 +18,24 @@ inline constexpr std::string_view names_directory = "/etc/duckduckgoose/names.d"
 /// Contains a symlink for each enabled unit.
 inline constexpr std::string_view wants_directory = "/etc/systemd/system/multi-user.target.wants";
 
-/// True if `systemctl enable` or `add-wants` has set up the service's runner to start at boot.
-[[nodiscard]] inline bool is_runner_enabled(std::string_view name) {
-  const std::string unit = "duckduckgoose@" + std::string{name} + ".service";
+/// `wants_directory` and its counterparts for other targets and units.
+[[nodiscard]] inline std::vector<std::filesystem::path> wants_directories() {
+  std::vector<std::filesystem::path> all;
   std::error_code error;
   for (std::filesystem::directory_iterator it{"/etc/systemd/system", error};
        !error && it != end(it); it.increment(error)) {
-    struct stat ignored{};
-    const bool has_links = it->path().extension() == ".wants";
-    if (has_links && lstat((it->path() / unit).c_str(), &ignored) == 0) return true;
+    if (it->path().extension() == ".wants") all.push_back(it->path());
   }
-  return false;
+  return all;
+}
+
+/// True if `systemctl enable` or `add-wants` has set up the service's runner to start at boot.
+[[nodiscard]] inline bool is_runner_enabled(std::string_view name) {
+  const std::string unit = "duckduckgoose@" + std::string{name} + ".service";
+  return std::ranges::any_of(wants_directories(), [&unit](const std::filesystem::path& directory) {
+    struct stat ignored{};
+    return lstat((directory / unit).c_str(), &ignored) == 0;
+  });
 }
 
 /// The warning for a runner that systemd started but whose unit is not enabled.

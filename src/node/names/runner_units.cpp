@@ -30,6 +30,18 @@ std::set<std::string> services_in(std::string_view directory, std::string_view p
   return all;
 }
 
+/// The services that might have a record. Every one-off name leaves a directory in /run until the
+/// next boot, so there can be too many to list on the loop. The services that matter are therefore
+/// also looked up by their files and their enabled units.
+std::set<std::string> services_to_poll() {
+  std::set<std::string> all = services_in(os::RunDirectory::parent);
+  all.merge(services_in(os::names_directory));
+  for (const std::filesystem::path& directory : os::wants_directories()) {
+    all.merge(services_in(directory.native(), "duckduckgoose@", ".service"));
+  }
+  return all;
+}
+
 /// A record is left behind when an operator removes a failed service, because systemd runs nothing
 /// at that point. The record therefore applies only while the unit is enabled. If the unit was
 /// started without being enabled, the record applies from a failure until the file in names.d is
@@ -86,7 +98,7 @@ void RunnerUnits::poll() {
     if (context_.settings.read_runner_port(name) != context_.server.port()) continue;
     missing_[name] = {stopped, "its runner is enabled but has not started"};
   }
-  for (const std::string& name : services_in(os::RunDirectory::parent)) {
+  for (const std::string& name : services_to_poll()) {
     if (listener_.is_attached(name)) continue;
     const auto record = wire::read_unit_record(name);
     if (!record) continue;

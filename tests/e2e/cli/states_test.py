@@ -245,6 +245,25 @@ class Units(StatesTest):
         self.link.unlink()
         self.until_findings()
 
+    def leave_one_off_names(self, prefix):
+        for number in range(2000):
+            directory = self.run_folder.with_name(f"{prefix}-{number}")
+            directory.mkdir(parents=True)
+            self.addCleanup(directory.rmdir)
+
+    def test_a_failed_runner_is_reported_among_thousands_of_one_off_names(self):
+        # Whether the oldest or the newest entries are listed first depends on the kernel.
+        self.leave_one_off_names("older")
+        self.link.unlink()
+        runner = self.start_unit("CDM=sleep 1000\n")
+        self.leave_one_off_names("newer")
+        self.end_unit(runner)
+        self.until_findings("runner_failed", "name_nowhere")
+        self.file.unlink()
+        self.until_findings()
+        self.link.touch()
+        self.until_findings("runner_failed", "name_nowhere")
+
     def notes(self):
         return [it["what"] for it in json.loads(self.until_findings("name_alone"))["notes"]]
 
