@@ -19,6 +19,14 @@ class Remove(harness.ClusterTest):
             f"{nodes[4].address} has been removed.",
             "The cluster now survives 1 failure (previously it could survive 2)."])
 
+    def test_does_not_count_on_a_node_that_cannot_become_a_voter(self):
+        nodes = self.cluster(3)
+        observer = self.node().start("--observer", "--join", nodes[0].address)
+        self.until_one_goose([*nodes, observer])
+        code, out, err = nodes[0].command("remove", nodes[2].address, "--confirm", "default")
+        self.assertEqual(code, 0, err)
+        self.assertIn("now cannot survive any failure", out)
+
     def test_that_leaves_one_voter_must_be_confirmed(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
