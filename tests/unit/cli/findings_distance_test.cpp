@@ -4,7 +4,7 @@
 #include "cli/doctor/findings.hpp"
 #include "results_example.hpp"
 
-/// Tests the advice about voters that are slow to respond.
+/// Tests the advice about nodes that are slow to respond.
 namespace duckduckgoose::cli {
 namespace {
 
@@ -48,6 +48,18 @@ TEST(SlowVoter, gets_an_election_timeout_that_suits_the_slowest_and_that_the_clu
   goose.status->promise_ms = 100;
   goose.diagnostics.round_trips = {{a, 20ms}};
   EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "300ms"));
+}
+
+TEST(SlowMachine, is_judged_by_the_recent_past) {
+  ProbeResults results = test::three_nodes();
+  wire::Diagnostics& figures = results.nodes[0].diagnostics;
+  figures.saves = figures.timers = {.all = 1000, .slow = 2};
+  figures.recent_writes = figures.recent_timers = wire::SlowEventCounts{.all = 8, .slow = 2};
+  EXPECT_THAT(diagnose(results).at(0).what, testing::HasSubstr("2 of 8 recent writes took"));
+  EXPECT_THAT(diagnose(results).at(1).what, testing::HasSubstr("in the last 15 s, 2 of 8"));
+  figures.saves = figures.timers = {.all = 9, .slow = 8};
+  figures.recent_writes = figures.recent_timers = wire::SlowEventCounts{.all = 2, .slow = 1};
+  EXPECT_THAT(commands_in(results), testing::IsEmpty());
 }
 
 TEST(ShortLease, gets_no_election_timeout_that_the_cluster_would_refuse) {

@@ -319,19 +319,6 @@ TEST(Findings, report_slow_disks_machines_and_networks) {
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
-TEST(Findings, judge_disks_and_machines_by_the_recent_past) {
-  ProbeResults results = test::three_nodes();
-  wire::Diagnostics& figures = results.nodes[0].diagnostics;
-  figures.saves = figures.timers = {.all = 1000, .slow = 2};
-  figures.recent_writes = figures.recent_timers = wire::SlowEventCounts{.all = 8, .slow = 2};
-  EXPECT_THAT(texts_in(results),
-              ElementsAre(testing::HasSubstr("slow disk: 2 of 8 recent writes took more than"),
-                          testing::HasSubstr("in the last 15 s, 2 of 8 internal timers")));
-  figures.saves = figures.timers = {.all = 9, .slow = 8};
-  figures.recent_writes = figures.recent_timers = wire::SlowEventCounts{.all = 2, .slow = 1};
-  EXPECT_THAT(texts_in(results), IsEmpty());
-}
-
 TEST(Findings, report_a_clock_that_differs_from_the_majority) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].clock_offset = 60s;  // the local clock is 60 s behind
