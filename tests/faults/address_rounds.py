@@ -82,8 +82,17 @@ class AddressRounds(driver.Rounds):
         restart_exited(self.nodes)
         return self.system.is_whole() and (holder := self.holder()) and holder.is_goose()
 
+    def until_held(self, stays_down: Host | None = None) -> Host:
+        """Waits for a holder. On a busy machine, a keeper can kill a stalled goose at any time.
+        Unless that node is restarted, as systemd would, a second fault costs the quorum.
+        """
+        def holder() -> Host | None:
+            restart_exited(it for it in self.nodes if it is not stays_down)
+            return self.holder()
+        return self.until("exactly one host responds on the VIPs", holder, self.probe.now)
+
     def inject(self, fault: str) -> str:
-        holder = self.until("exactly one host responds on the VIPs", self.holder, self.probe.now)
+        holder = self.until_held()
         victim = holder if self.chance.random() < 0.9 else self.chance.choice(self.nodes)
         if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
             # Losing both the node and the keeper right after a firewall flush is a known
@@ -92,7 +101,7 @@ class AddressRounds(driver.Rounds):
                        lambda: not victim.is_goose() or has_rules(victim))
         getattr(self.faults, fault)(victim)
         if self.chance.random() < 0.7:  # Usually, leave the node down for a while.
-            self.until("exactly one host responds on the VIPs", self.holder, self.probe.now)
+            self.until_held(stays_down=victim)
             time.sleep(self.chance.random() * ALONE_S)
         return f"on host {victim.number}, promise {self.promise_ms} ms, earlier {self.earlier}"
 

@@ -106,8 +106,13 @@ class ServiceCluster(Cluster):
         begin = time.monotonic()
         if fault != "partition":
             processes.kill_at_once(pids)
+
+        def has_moved() -> bool:
+            # A keeper can kill a stalled goose at any time, which would now cost the quorum.
+            restart_exited(it for it in self.hosts if it.number != victim.number)
+            return self.active() not in (None, victim)
         harness.until(f"exactly one host, other than host {victim.number}, responds on the VIPs",
-                      lambda: self.active() not in (None, victim), faults.PATIENCE_S)
+                      has_moved, faults.PATIENCE_S)
         downtime_s = time.monotonic() - begin
         harness.until(f"a command starts with a token higher than {token}",
                       lambda: self.commands.owners()[-1][0] > token, faults.PATIENCE_S)
