@@ -28,6 +28,14 @@ Duration round_trip_max(Duration promise) {
   return minus_clock_drift(promise) - promise / Raft::heartbeats_per_promise;
 }
 
+/// Raising the promise can allow an observer to be promoted immediately. The lease then briefly
+/// depends on the shorter promise that this observer gave before the change.
+Duration promise_behind_lease(const Raft& raft) {
+  const Duration in_force = *raft.lease_promise();
+  const auto given = raft.leader()->lease.promise_ending_at(*raft.lease_end());
+  return std::min(in_force, given.value_or(in_force));
+}
+
 std::int64_t minute_of(Instant now) {
   return std::chrono::floor<std::chrono::minutes>(now.time_since_epoch()).count();
 }
@@ -68,7 +76,7 @@ void Metrics::on_step(const Effects& effects, const Raft& raft, Instant now) {
   if (effects.announce) on_goose_change(*effects.announce, now);
   if (const Leader* const leader = raft.leader()) {
     const Instant end = *raft.lease_end();
-    if (end != lease_end) record_renewal(end, *raft.lease_promise(), now);
+    if (end != lease_end) record_renewal(end, promise_behind_lease(raft), now);
     record_acks(*leader, raft.record().config.promise, now);
   } else {
     lease_end.reset();

@@ -282,5 +282,14 @@ TEST_F(WipedWitness, is_reported_with_a_single_voter_only_if_more_voters_are_wan
   EXPECT_EQ(figures().slow_observers.size(), 1U);
 }
 
+TEST_F(WipedWitness, joins_a_single_voter_without_making_its_lease_look_short) {
+  ask_goose(net::Method::post, "/settings", R"({"voters":1})");
+  ASSERT_EQ(after(5s, 250).voters, 1U);
+  ask_goose(net::Method::post, "/settings", R"({"voters":3,"promise_ms":4000})");
+  const wire::Status cured = after(10s, 250);
+  EXPECT_EQ(cured.voters, 3U);
+  EXPECT_GT(cured.lease_slack_ms, 3000U);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::sim
