@@ -47,6 +47,7 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                .on_dead = [this] { on_keeper_dead(); },
                .on_alive = [this] { on_lease_changed(); }}},
       lease_source_{make_lease_source()},
+      status_line_{loop, log_, keeper_, *lease_source_, settings_.external_store.has_value()},
       pending_exit_{settings_.workload->once ? exit_code::try_again : exit_code::success, {}} {
   log_.set_node({}, settings_.name);
 }
@@ -117,7 +118,8 @@ void RunnerProcess::lock_directory() {
 }
 
 void RunnerProcess::wait_for_lock() {
-  report_state();
+  status_line_.show("another runner for " + settings_.name +
+                    " is running on this machine; waiting for it to exit");
   timer_ = loop_.timer_at(net::Loop::now() + lock_backoff_, [this] { lock_directory(); });
   lock_backoff_ = std::min(2 * lock_backoff_, lock_backoff_max);
 }
@@ -146,7 +148,7 @@ void RunnerProcess::start_components() {
     }
   }
   if (!settings_.active_socket.empty()) {
-    active_socket_.emplace(loop_, settings_.active_socket, [this] { report_state(); });
+    active_socket_.emplace(loop_, settings_.active_socket, [this] { on_state_changed(); });
     if (!active_socket_->listen().empty()) active_socket_.reset();  // Rely on the command instead.
   }
   if (settings_.ready) {
@@ -162,27 +164,33 @@ void RunnerProcess::start_components() {
         ReadyCheck::Listener{[this](bool had_failed) { on_ready_changed(had_failed); }, on_dead,
                              on_output});
     ready_check_->start();
-    ready_timer_ = loop_.timer_at(started_at_ + warning_delay, [this] { log_readiness(); });
+    ready_timer_ =
+        loop_.timer_at(started_at_ + StatusLine::warning_delay, [this] { log_readiness(); });
   }
   // The driver replaces the run marker when it starts, so the marker is read first.
   const std::string last_run = os::finished_run_id(directory_->run_marker().value_or(""));
-  driver_.emplace(
-      supervise::DriverContext{.loop = loop_,
-                               .log = log_,
-                               .keeper = keeper_,
-                               .workload = settings_.workload,
-                               .make_publisher = settings_.make_publisher,
-                               .directory = *directory_,
-                               .started_at = started_at_,
-                               .phrases = log_vocabulary_of(settings_)},
-      *lease_source_,
-      supervise::SupervisorDriver::Listener{
-          .environment = [this] { return environment(); },
-          .on_done = [this](
-                         int code,
-                         ReleaseReason why) { job_ ? job_->finish(code) : stop(why, {code, {}}); },
-          .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); },
-          .vip_refusal = [this] { return lease_source_->standing().vip_refusal; }});
+  driver_.emplace(supervise::DriverContext{.loop = loop_,
+                                           .log = log_,
+                                           .keeper = keeper_,
+                                           .workload = settings_.workload,
+                                           .make_publisher = settings_.make_publisher,
+                                           .directory = *directory_,
+                                           .started_at = started_at_,
+                                           .phrases = log_vocabulary_of(settings_)},
+                  *lease_source_,
+                  supervise::SupervisorDriver::Listener{
+                      .environment = [this] { return environment(); },
+                      .on_done =
+                          [this](int code, ReleaseReason why) {
+                            if (job_) return job_->finish(code);
+                            stop(why, {code, {}});
+                          },
+                      .on_change =
+                          [this] {
+                            if (lease_source_->has_lease()) return publish_soon();
+                            on_state_changed();
+                          },
+                      .vip_refusal = [this] { return lease_source_->standing().vip_refusal; }});
   driver_->start();
   if (settings_.workload->takeover_delay > Duration{0} && directory_->has_unconfirmed_stop())
     inherit_unconfirmed_stop();
@@ -211,7 +219,7 @@ void RunnerProcess::poll_unit() {
   if (unit_problems_.stray_starts != before.stray_starts) {
     log_.repeat(LogLevel::error, "name_twice", "stray unit", unit_problems_.stray_message);
   }
-  if (unit_problems_ != before) report_state();
+  if (unit_problems_ != before) on_state_changed();
   report_spare();
   unit_timer_ = loop_.timer_at(net::Loop::now() + unit_interval, [this] { poll_unit(); });
 }
@@ -241,7 +249,11 @@ std::vector<std::string> RunnerProcess::environment() const {
 /// then, unless the goose knows of a later turn.
 void RunnerProcess::update_readiness() {
   if (!ready_check_) return;
-  lease_source_->has_lease() || is_stopping_ ? ready_check_->stop() : ready_check_->start();
+  if (lease_source_->has_lease() || is_stopping_) {
+    ready_check_->stop();
+  } else {
+    ready_check_->start();
+  }
   using enum Turn::Readiness;
   const bool is_unchecked = !ready_check_->verdict() && lease_source_->standing().has_lapsed;
   const Turn::Readiness result = ready_check_->is_ready() ? ready : unready;
@@ -269,7 +281,8 @@ void RunnerProcess::on_ready_changed(bool had_failed) {
 void RunnerProcess::log_readiness() {
   const std::string& line = ready_check_->last_line();
   if (line.empty()) return;
-  const bool warns = settings_.expects_spare && net::Loop::now() >= started_at_ + warning_delay;
+  const bool warns =
+      settings_.expects_spare && net::Loop::now() >= started_at_ + StatusLine::warning_delay;
   log_.repeat(warns ? LogLevel::warn : LogLevel::info, "health",
               warns ? "ready check" : "ready check at start",
               "the readiness check failed: " + ready_check_->verdict().value_or("") +
@@ -294,7 +307,7 @@ void RunnerProcess::inherit_unconfirmed_stop() {
   block_timer_ = loop_.timer_at(net::Loop::now() + settings_.workload->takeover_delay / 2, [this] {
     if (is_stop_confirmed()) return save_unconfirmed_stop(false);
     lease_source_->set_unconfirmed_stop(true);
-    report_state();
+    on_state_changed();
   });
 }
 
@@ -330,7 +343,7 @@ void RunnerProcess::publish_state() {
   keeper_.leader_changed();
   keeper_.set_proof(lease_source_->death_proof());
   keeper_.keep_alive();
-  report_state();
+  on_state_changed();
 }
 
 void RunnerProcess::on_keeper_silent() {
@@ -352,6 +365,7 @@ void RunnerProcess::on_keeper_dead() {
 
 void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
   if (std::exchange(is_stopping_, true)) return;
+  status_line_.close();
   if (job_) static_cast<void>(job_->abandon());
   pending_exit_ = std::move(exit);
   log_.info("stop", "stopping the runner");
@@ -404,45 +418,42 @@ void RunnerProcess::exit_with(ProcessExit why) {
   driver_->withdraw_endpoint(finish);
 }
 
-/// Reports the service's state to the node (through the lease source), the log and the service
-/// manager.
-void RunnerProcess::report_state() {
-  if (!driver_) {
-    if (directory_) return;
-    return show_status("another runner for " + settings_.name +
-                           " is running on this machine; waiting for it to exit",
-                       "");
-  }
+/// Call this whenever the state of the service or of this machine might have changed.
+void RunnerProcess::on_state_changed() {
+  if (!driver_) return;
+  update_request();
+  report_state();
+}
+
+/// Passes on the facts that determine what this runner asks of its node or its store.
+void RunnerProcess::update_request() {
   if (is_stop_confirmed() && !lease_source_->has_lease())
     lease_source_->set_unconfirmed_stop(false);
+  const supervise::Supervisor& supervisor = driver_->supervisor();
+  const supervise::StandAside& aside = supervisor.stand_aside();
+  lease_source_->set_failures(aside.recent_retry(net::Loop::now()) != nullptr,
+                              aside.demotion().until);
+  if (lease_source_->turn().has_offer(ReleaseReason::unhealthy) &&
+      supervisor.service().health().is_passing())
+    lease_source_->withdraw_offer();
+  lease_source_->set_carrier(driver_->carrier_state());
+}
+
+/// Reports the service's state to the node (through the lease source), the on-change hook, the run
+/// directory, the log and the service manager.
+void RunnerProcess::report_state() {
   const std::string warning = grace_warning(facts());
   if (std::exchange(grace_warning_, warning) != warning && !warning.empty())
     log_.warn("setting", warning);
   names::Report report = report_of(facts());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
-  const supervise::StandAside& aside = driver_->supervisor().stand_aside();
-  lease_source_->set_failures(aside.recent_retry(net::Loop::now()) != nullptr,
-                              aside.demotion().until);
-  if (lease_source_->turn().has_offer(ReleaseReason::unhealthy) &&
-      driver_->supervisor().service().health().is_passing())
-    lease_source_->withdraw_offer();
-  lease_source_->set_carrier(driver_->carrier_state());
   lease_source_->report(report);
   run_change_hook();
   if (settings_.record_hook_result &&
       (report.on_duck_failure || driver_->supervisor().is_clean())) {
     warn_if_failed(settings_.record_hook_result(report.on_duck_failure.has_value()));
   }
-  const bool is_stuck = lease_source_->has_lease() && !driver_->supervisor().why_stuck().empty();
-  const bool needs_detail =
-      (report.state == names::ServiceState::failing || is_stuck) && report.trouble.empty();
-  const std::string& line = lease_source_->has_lease() || !ready_check_
-                                ? driver_->supervisor().service().health().last_line()
-                                : ready_check_->last_line();
-  std::string detail = needs_detail ? "; " + report.why : "";
-  const std::string hint = supervise::output_hint(line);
-  if (detail.ends_with(hint)) detail.resize(detail.size() - hint.size());
-  show_status(status_sentence(facts(), report.trouble), detail + supervise::output_suffix(line));
+  status_line_.show(status_sentence(facts(), report.trouble), status_detail(facts(), report));
 }
 
 void RunnerProcess::run_change_hook() {
@@ -478,37 +489,6 @@ RunnerFacts RunnerProcess::facts() const {
 ProbeState RunnerProcess::probe_state() const {
   if (driver_) return probe_state_of(facts());
   return {.why_unready = "another runner for " + settings_.name + " is running on this machine"};
-}
-
-/// The first report tells the service manager that this service is ready. `detail` is not logged,
-/// because each failure already has its own log line.
-void RunnerProcess::show_status(const std::string& sentence, const std::string& detail) {
-  if (is_stopping_) return;
-  const std::string whole = sentence + detail;
-  if (std::exchange(shown_state_, whole) != whole) keeper_.send_status(whole);
-  if (std::exchange(logged_state_, sentence) == sentence) return;
-  if (lease_source_->trouble().empty()) {
-    warn_at_.reset();
-    trouble_timer_.cancel();
-    if (!lease_source_->standing().vip_refusal.empty()) return log_.warn("address", sentence);
-    return log_.info("name", sentence);
-  }
-  if (!warn_at_) {
-    const bool is_patient = !settings_.external_store;  // Store problems are never routine.
-    warn_at_ = net::Loop::now() + (is_patient ? warning_delay : Duration{0});
-    if (is_patient) trouble_timer_ = loop_.timer_at(*warn_at_, [this] { log_trouble(); });
-  }
-  log_trouble();
-}
-
-/// The lines are throttled, because a node that cannot start might connect and disconnect many
-/// times a second.
-void RunnerProcess::log_trouble() {
-  if (is_stopping_) return;
-  const Instant now = net::Loop::now();
-  const bool warns = now >= warn_at_;
-  log_.repeat(warns ? LogLevel::warn : LogLevel::info, "name", warns ? "no node" : "no node yet",
-              logged_state_, now);
 }
 
 }  // namespace duckduckgoose::runner

@@ -23,6 +23,7 @@
 #include "runner/scheduled_job.hpp"
 #include "runner/settings.hpp"
 #include "runner/start_socket.hpp"
+#include "runner/status_line.hpp"
 #include "supervise/driver/keeper_channel.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
 
@@ -45,11 +46,6 @@ class RunnerProcess {
   }
 
  private:
-  /// How long a runner waits for its node, or for its first successful readiness check, before it
-  /// warns. A short wait for both is normal at boot, as is a short wait for the node whenever it
-  /// restarts.
-  static constexpr Duration warning_delay = std::chrono::seconds{10};
-
   [[nodiscard]] std::unique_ptr<RunnerLeaseSource> make_lease_source();
   void on_workload_message(const keeper::FromKeeper& message);
   void lock_directory();
@@ -67,12 +63,12 @@ class RunnerProcess {
   void on_lease_changed();
   void publish_soon();
   void publish_state();
+  void on_state_changed();
+  void update_request();
   void report_state();
   void run_change_hook();
   [[nodiscard]] RunnerFacts facts() const;
   [[nodiscard]] ProbeState probe_state() const;
-  void show_status(const std::string& sentence, const std::string& detail);
-  void log_trouble();
   void log_readiness();
   [[nodiscard]] std::vector<std::string> environment() const;
   void on_keeper_silent();
@@ -88,6 +84,7 @@ class RunnerProcess {
   Log log_;
   supervise::KeeperChannel keeper_;
   std::unique_ptr<RunnerLeaseSource> lease_source_;
+  StatusLine status_line_;
   datadir::SystemFiles files_;
   /// The locked directory that holds the os::RunMarker, which lets the next runner find leftover
   /// processes. None: this runner is still waiting for the lock.
@@ -102,8 +99,6 @@ class RunnerProcess {
   StateChangeFilter change_filter_;
   RepeatFilter repeat_filter_;
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
-  std::string logged_state_;    ///< The state as last logged.
-  std::string shown_state_;     ///< The state as last shown in `systemctl status`.
   std::string grace_warning_;   ///< The last result of grace_warning().
   bool is_stopping_ = false;    ///< stop() was called.
   bool has_ended_ = false;      ///< `on_end_` has been scheduled or called.
@@ -113,10 +108,6 @@ class RunnerProcess {
   std::uint64_t start_to_confirm_ = 0;
   /// The delay before the next attempt to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
-  /// When the current problem with the node or the store escalates to a warning. None: there is no
-  /// problem.
-  std::optional<Instant> warn_at_;
-  net::Timer trouble_timer_;  ///< Calls log_trouble() at `warn_at_`.
   net::Timer ready_timer_;    ///< Warns if the readiness check is still failing after startup.
   net::Timer timer_;          ///< Retries the lock, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().

@@ -239,6 +239,21 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
   return "this machine will not run " + facts.settings.name + ", because " + not_ready;
 }
 
+std::string status_detail(const RunnerFacts& facts, const names::Report& report) {
+  const supervise::Supervisor& supervisor = facts.driver.supervisor();
+  const bool has_lease = facts.lease_source.has_lease();
+  const bool is_stuck = has_lease && !supervisor.why_stuck().empty();
+  const bool needs_reason =
+      (report.state == names::ServiceState::failing || is_stuck) && report.trouble.empty();
+  const std::string& line = has_lease || !facts.ready_check
+                                ? supervisor.service().health().last_line()
+                                : facts.ready_check->last_line();
+  std::string detail = needs_reason ? "; " + report.why : "";
+  const std::string hint = supervise::output_hint(line);
+  if (detail.ends_with(hint)) detail.resize(detail.size() - hint.size());
+  return detail + supervise::output_suffix(line);
+}
+
 StateFacts state_facts_of(const RunnerFacts& facts) {
   const names::Report report = report_of(facts);
   StateFacts it{.state = report.state, .start_cause = why_it_starts(facts)};

@@ -33,6 +33,9 @@ struct RunnerFacts {
 /// One sentence about this machine: "waiting as a spare for mail". `trouble` is
 /// names::Report::trouble.
 [[nodiscard]] std::string status_sentence(const RunnerFacts& facts, const std::string& trouble);
+/// What `systemctl status` adds to status_sentence(): why the service is failing or stuck, and the
+/// last line of a failed check's output.
+[[nodiscard]] std::string status_detail(const RunnerFacts& facts, const names::Report& report);
 [[nodiscard]] ProbeState probe_state_of(const RunnerFacts& facts);
 [[nodiscard]] StateFacts state_facts_of(const RunnerFacts& facts);
 
