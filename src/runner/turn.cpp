@@ -13,13 +13,13 @@ Turn::Effects Turn::on_lease(Instant now, const Lease& lease) {
   }
   if (!lease.has_successor || !is_active()) return out;
   if (options_.keeps_handover_reason) reason_ = offer_.value_or(ReleaseReason::handover);
-  wait_end_.reset();
-  is_working() ? enter(State::stopping, out) : end(now, out);
+  successor_deadline_.reset();
+  stop_work_or_end(now, out);
   return out;
 }
 
 void Turn::await_successor(Instant until) {
-  if (is_active() && !wait_end_) wait_end_ = until;
+  if (is_active() && !successor_deadline_) successor_deadline_ = until;
 }
 
 /// Work that is already stopping has to hurry too.
@@ -54,14 +54,16 @@ Turn::Effects Turn::on_work_ended(Instant now, bool ok) {
     }
     reason_ = reason_.value_or(ReleaseReason::command_failed);
     offer_.reset();
-    wait_end_.reset();
+    successor_deadline_.reset();
     out.request = Request::stop_renewing;
     out.has_changed = true;
     enter(State::hook_failed, out);
   } else if (out.is_offer_taken) {
     enter(State::handed_over, out);
+  } else if (is_active() && !has_expired) {
+    enter(State::granted, out);
   } else {
-    is_active() && !has_expired ? enter(State::granted, out) : end(now, out);
+    end(now, out);
   }
   return out;
 }
@@ -92,7 +94,7 @@ Turn::Effects Turn::offer(Instant now, ReleaseReason why) {
 }
 
 Turn::Effects Turn::withdraw_offer(Instant now) {
-  if (is_active()) wait_end_ = now;
+  if (is_active()) successor_deadline_ = now;
   return {};
 }
 
@@ -119,24 +121,28 @@ Turn::Effects Turn::limit_work(Instant until) {
 Turn::Effects Turn::stop(Instant now, ReleaseReason why) {
   Effects out{.request = Request::ask};
   is_exiting_ = true;
-  lease_ ? revoke(now, why, out) : enter(State::releasing, out);
+  if (lease_) {
+    revoke(now, why, out);
+  } else {
+    enter(State::releasing, out);
+  }
   return out;
 }
 
 Turn::Effects Turn::await_release(Instant now, Instant until) {
   Effects out;
   if (!state_.is(State::releasing)) return out;
-  wait_end_ = std::min(until, wait_end_.value_or(until));
-  if (now >= *wait_end_) enter(State::released, out);
+  release_deadline_ = std::min(until, release_deadline_.value_or(until));
+  if (now >= *release_deadline_) enter(State::released, out);
   return out;
 }
 
 std::optional<Instant> Turn::deadline() const {
-  if (!lease_) return state_.is(State::releasing) ? wait_end_ : std::nullopt;
+  if (!lease_) return state_.is(State::releasing) ? release_deadline_ : std::nullopt;
   if (state_.is(State::handed_over)) return Instant{};
-  const Instant at =
-      std::min({is_working() ? Instant::max() : lease_->until, wait_end_.value_or(Instant::max()),
-                restart_at_.value_or(Instant::max())});
+  const Instant at = std::min({is_working() ? Instant::max() : lease_->until,
+                               successor_deadline_.value_or(Instant::max()),
+                               restart_at_.value_or(Instant::max())});
   return at == Instant::max() ? std::nullopt : std::optional{at};
 }
 
@@ -144,16 +150,19 @@ std::optional<Instant> Turn::deadline() const {
 Turn::Effects Turn::on_deadline(Instant now) {
   const std::optional<Instant> at = deadline();
   if (!at || now < *at) return {};
-  Effects out{.request = lease_ ? Request::keep : Request::none, .has_changed = true};
+  Effects out;
   if (!lease_) {
+    out.has_changed = true;
     enter(State::released, out);
-  } else if (at == wait_end_) {
-    wait_end_.reset();
-    out.has_changed = false;
+  } else if (at == successor_deadline_) {
+    successor_deadline_.reset();
+    out.request = Request::keep;
     if (std::exchange(offer_, std::nullopt)) out.is_offer_taken = false;
     if (is_working()) enter(State::working, out);
   } else if (at == restart_at_ && (is_working() || now < lease_->until)) {
     restart_at_.reset();
+    out.request = Request::keep;
+    out.has_changed = true;
   } else {
     end(now, out);
   }
@@ -178,9 +187,17 @@ std::optional<supervise::LeaseSource::WorkLease> Turn::lease(Instant now) const 
 void Turn::revoke(Instant now, ReleaseReason why, Effects& out) {
   reason_ = reason_.value_or(why);
   offer_.reset();
-  wait_end_.reset();
+  successor_deadline_.reset();
   out.has_changed = true;
-  if (!stop_has_failed()) is_working() ? enter(State::stopping, out) : end(now, out);
+  if (!stop_has_failed()) stop_work_or_end(now, out);
+}
+
+void Turn::stop_work_or_end(Instant now, Effects& out) {
+  if (is_working()) {
+    enter(State::stopping, out);
+  } else {
+    end(now, out);
+  }
 }
 
 /// All the turn's processes are dead, so another machine can take over immediately.
@@ -192,7 +209,7 @@ void Turn::end(Instant now, Effects& out) {
   out.has_changed = true;
   lease_.reset();
   reason_ = offer_ = std::nullopt;
-  wait_end_.reset();
+  successor_deadline_.reset();
   is_superseded_ = false;
   enter(is_exiting_ ? State::releasing : State::waiting, out);
 }

@@ -186,13 +186,14 @@ class Turn {
   }
   /// All members that the state-space search varies.
   [[nodiscard]] auto state() const {
-    return std::tuple{state_.get(), lease_,      reason_,       offer_,
-                      wait_end_,    restart_at_, permitted_,    work_limit_,
-                      is_exiting_,  is_failing_, is_superseded_};
+    return std::tuple{
+        state_.get(), lease_,     reason_,     offer_,      successor_deadline_, release_deadline_,
+        restart_at_,  permitted_, work_limit_, is_exiting_, is_failing_,         is_superseded_};
   }
 
  private:
   void revoke(Instant now, ReleaseReason why, Effects& out);
+  void stop_work_or_end(Instant now, Effects& out);
   void end(Instant now, Effects& out);
   void note_lapse(Instant now, Effects& out) const;
   void enter(State state, Effects& out);
@@ -200,11 +201,11 @@ class Turn {
   Options options_;
   StateMachine<TurnStates> state_;
   std::optional<Lease> lease_;
-  std::optional<ReleaseReason> reason_;  ///< Why this machine is giving up the lease.
-  std::optional<ReleaseReason> offer_;   ///< The reason for an offer that has no answer yet.
-  /// When the wait for a successor, or for the confirmation of the release, ends.
-  std::optional<Instant> wait_end_;
-  std::optional<Instant> restart_at_;  ///< When `restart_delay` has elapsed.
+  std::optional<ReleaseReason> reason_;        ///< Why this machine is giving up the lease.
+  std::optional<ReleaseReason> offer_;         ///< The reason for an offer that has no answer yet.
+  std::optional<Instant> successor_deadline_;  ///< When the search for a successor ends.
+  std::optional<Instant> release_deadline_;    ///< When the wait for a confirmed release ends.
+  std::optional<Instant> restart_at_;          ///< When `restart_delay` has elapsed.
   std::optional<Token> permitted_;
   Instant work_limit_ = Instant::max();
   Instant aside_until_;
