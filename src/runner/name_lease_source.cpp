@@ -126,7 +126,7 @@ bool NameLeaseSource::may_renew(Instant now) const {
 void NameLeaseSource::send_request() {
   const Instant now = net::Loop::now();
   const auto until = lease_state_.until();
-  if (!until || (now < *until ? !turn_.stop_has_failed() : has_unconfirmed_stop())) {
+  if (!until || may_renew(now) || (now >= *until && has_unconfirmed_stop())) {
     names::RunnerRequest request = lease_state_.request(now);
     request.frees_vip = os::has_guarded_vips(settings_.workload->programs);
     request.failed = has_lease() ? turn_.is_failing() : now < failed_until_;
@@ -180,32 +180,37 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   lease_state_.on_response(response);
   if (is_repeat) lease_state_.postpone_request(net::Loop::now());
   const auto until = lease_state_.until();
-  if (until && !has_lease()) {
-    cluster_ = response.cluster_id;
-    holder_.clear();  // The node's second response names this machine.
-    standing_.has_lapsed = false;
-    is_after_lapse_ = response.after_lapse;
-    // If the previous holder timed out, it might have been using the shorter of the two promises,
-    // in which case it keeps the VIP for longer. A member that owns the VIP might only be
-    // restarting its node, so it gets the same time to come back.
-    schedule_vip_takeover(lease_state_.is_late() || was_vip_refused_,
-                          std::min(promise_before, promise()));
-  }
+  if (until && !has_lease()) on_new_lease(response, promise_before);
   if (until) {
     perform(
         turn_.on_lease(net::Loop::now(), {*until, *lease_state_.token(), lease_state_.must_end()}));
     if (!has_lease()) return;
   }
   arm_timer();
-  // Reports also change with time, but rebuilding them for every renewal would waste CPU. Time
-  // alone never ends the state `running`.
-  const bool is_running = last_report_.state == names::ServiceState::running;
-  const Instant refresh_at = refreshed_at_ + (is_running ? promise() : promise() / 4);
-  const bool is_routine = turn_.is_working() && response.token && !response.end &&
-                          !response.disabled && standing_.vip_refusal.empty();
-  if (is_routine && net::Loop::now() < refresh_at) return listener_.on_renewal();
+  if (is_routine_renewal(response)) return listener_.on_renewal();
   refreshed_at_ = net::Loop::now();
   listener_.on_change();
+}
+
+void NameLeaseSource::on_new_lease(const names::RunnerResponse& response, Duration promise_before) {
+  cluster_ = response.cluster_id;
+  holder_.clear();  // The node's second response names this machine.
+  standing_.has_lapsed = false;
+  is_after_lapse_ = response.after_lapse;
+  // If the previous holder timed out, it might have been using the shorter of the two promises,
+  // in which case it keeps the VIP for longer. A member that owns the VIP might only be
+  // restarting its node, so it gets the same time to come back.
+  schedule_vip_takeover(lease_state_.is_late() || was_vip_refused_,
+                        std::min(promise_before, promise()));
+}
+
+/// Reports also change with time, but rebuilding them for every renewal would waste CPU. Time alone
+/// never ends the state `running`.
+bool NameLeaseSource::is_routine_renewal(const names::RunnerResponse& response) const {
+  const bool is_running = last_report_.state == names::ServiceState::running;
+  const Instant refresh_at = refreshed_at_ + (is_running ? promise() : promise() / 4);
+  return turn_.is_working() && response.token && !response.end && !response.disabled &&
+         standing_.vip_refusal.empty() && net::Loop::now() < refresh_at;
 }
 
 void NameLeaseSource::send(const Turn::Effects& effects) {
@@ -215,12 +220,24 @@ void NameLeaseSource::send(const Turn::Effects& effects) {
     lapses_.push_back(*effects.lapsed_at);
     standing_.has_lapsed = true;
   }
-  const Turn::Request it = effects.request;
-  if ((it == ask || it == release) && !has_lease()) request_or_decline();
-  if (it != offer && it != keep) return;
-  lease_state_.set_state(it == offer ? names::ClaimState::leaves : names::ClaimState::runs);
-  send_request();
-  if (it == offer) await_successor(offer_timeout(promise()));
+  switch (effects.request) {
+    case none:
+    case stop_renewing:  // may_renew() is false from now on.
+      break;
+    case ask:
+    case release:
+      if (!has_lease()) request_or_decline();
+      break;
+    case offer:
+      lease_state_.set_state(names::ClaimState::leaves);
+      send_request();
+      await_successor(offer_timeout(promise()));
+      break;
+    case keep:
+      lease_state_.set_state(names::ClaimState::runs);
+      send_request();
+      break;
+  }
 }
 
 /// A runner that is only waiting needs no timer to get the name, because its node sends it a
@@ -244,8 +261,11 @@ void NameLeaseSource::arm_timer() {
   }
   if (settings_.uses_library && !lease_state_.until() && turn_.aside_until() != Instant::max())
     at = std::min(at.value_or(Instant::max()), now + holder_interval);
-  if (at)
-    timer_ = loop_.timer_at(*at, [this] { has_lease() ? send_request() : request_or_decline(); });
+  if (!at) return;
+  timer_ = loop_.timer_at(*at, [this] {
+    if (has_lease()) return send_request();
+    request_or_decline();
+  });
 }
 
 keeper::Proof NameLeaseSource::death_proof() const {

@@ -56,6 +56,8 @@ class NameLeaseSource final : public RunnerLeaseSource {
 
   void on_node_hello(const names::NodeHello& hello);
   void on_response(const names::RunnerResponse& response);
+  void on_new_lease(const names::RunnerResponse& response, Duration promise_before);
+  [[nodiscard]] bool is_routine_renewal(const names::RunnerResponse& response) const;
   [[nodiscard]] bool may_renew(Instant now) const;
   void send_request();
   void request_or_decline();

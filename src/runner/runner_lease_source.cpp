@@ -25,7 +25,15 @@ void RunnerLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
 
 void RunnerLeaseSource::await_successor(Duration timeout) {
   turn_.await_successor(net::Loop::now() + timeout);
-  perform({});
+  arm_turn_timer();
+}
+
+void RunnerLeaseSource::arm_turn_timer() {
+  turn_timer_.cancel();
+  if (const auto at = turn_.deadline()) {
+    turn_timer_ = loop_.timer_at(std::max(*at, net::Loop::now()),
+                                 [this] { perform(turn_.on_deadline(net::Loop::now())); });
+  }
 }
 
 bool RunnerLeaseSource::await_release() {
@@ -40,11 +48,7 @@ void RunnerLeaseSource::perform(const Turn::Effects& effects) {
   for (const Transition& it : effects.transitions) log_.transition(it);
   log_.violations(effects.violations);
   shortest_promise_ = has_lease() ? shortest_promise() : Duration::max();
-  turn_timer_.cancel();
-  if (const auto at = turn_.deadline()) {
-    turn_timer_ = loop_.timer_at(std::max(*at, net::Loop::now()),
-                                 [this] { perform(turn_.on_deadline(net::Loop::now())); });
-  }
+  arm_turn_timer();
   if (effects.confirms_stop) set_unconfirmed_stop(false);
   send(effects);
   if (effects.is_offer_taken) std::exchange(on_answer_, {})(*effects.is_offer_taken);

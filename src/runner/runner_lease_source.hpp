@@ -141,6 +141,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   Standing standing_;
 
  private:
+  void arm_turn_timer();
+
   keeper::TakeAddresses vip_takeover_;
   Duration shortest_promise_ = Duration::max();
   OnOfferResult on_answer_;  ///< The callback for the latest offer.

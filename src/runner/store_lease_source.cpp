@@ -156,14 +156,28 @@ void StoreLeaseSource::dampen_until(Instant until) {
 
 void StoreLeaseSource::send(const Turn::Effects& effects) {
   using enum Turn::Request;
-  const Turn::Request it = effects.request;
-  if (it == stop_renewing) poller_->pause();
-  if (it == release)
-    elector_->end_turn(effects.why ? why_over(*effects.why) : elector::reason_stop_failed);
-  if (it == ask || it == release) reconcile();
-  if (it != offer && it != keep) return;
-  elector_->seek_successor(it == offer || turn_.is_failing() ? elector::any_machine : "");
-  poller_->poll_now();
+  switch (effects.request) {
+    case none:
+      break;
+    case ask:
+      reconcile();
+      break;
+    case offer:
+      elector_->seek_successor(elector::any_machine);
+      poller_->poll_now();
+      break;
+    case keep:
+      elector_->seek_successor(turn_.is_failing() ? elector::any_machine : "");
+      poller_->poll_now();
+      break;
+    case stop_renewing:
+      poller_->pause();
+      break;
+    case release:
+      elector_->end_turn(effects.why ? why_over(*effects.why) : elector::reason_stop_failed);
+      reconcile();
+      break;
+  }
 }
 
 bool StoreLeaseSource::is_release_confirmed() const {
@@ -207,18 +221,17 @@ std::optional<Token> StoreLeaseSource::holder_token() const {
 /// The very first start is delayed by one `ttl`. The text explains this, so that the delay does
 /// not confuse users.
 std::string StoreLeaseSource::waiting_text() const {
-  const std::string& name = settings_.name;
   const auto& read_result = elector_ ? elector_->last_read() : std::nullopt;
-  if (!read_result || !read_result->record) return "waiting as a spare for " + name;
+  if (!read_result || !read_result->record) return RunnerLeaseSource::waiting_text();
   const elector::LeaseRecord& record = *read_result->record;
   if (!record.holder.empty()) {
-    return "waiting as a spare for " + name + ", which is on " +
+    return RunnerLeaseSource::waiting_text() + ", which is on " +
            std::string{elector::machine_of(record.holder)};
   }
   if (record.ttl == Duration{0} || !record.successor.empty()) {
-    return "waiting as a spare for " + name;
+    return RunnerLeaseSource::waiting_text();
   }
-  return "the lease record for " + name + " is new, so this machine is waiting " +
+  return "the lease record for " + settings_.name + " is new, so this machine is waiting " +
          wire::format_duration(record.ttl) +
          " in case another machine is still running the service";
 }
