@@ -11,7 +11,7 @@ namespace duckduckgoose::keeper {
 namespace {
 
 /// The delay between adding an address and the first probe for conflicts. Until then, a stale
-/// packet from the previous goose's machine might still be in flight.
+/// packet from the previous holder's machine might still be in flight.
 constexpr Duration first_probe_delay = std::chrono::seconds{1};
 constexpr Duration probe_interval = std::chrono::seconds{10};
 /// How long to wait for probe replies. The first timeout covers the worst case, and the second
@@ -40,6 +40,7 @@ VipHolder::VipHolder(const Host& host, const os::Workload& workload)
       has_hook_{!workload.on_goose.empty()},
       has_health_check_{!workload.health_check.empty()},
       vip_release_{workload.addresses},
+      renewals_{are_guarded_},
       renew_at_(addresses_.size()),
       links_(addresses_.size()),
       announcements_{addresses_.size(), seed_of(addresses_)},
@@ -76,14 +77,15 @@ bool VipHolder::is_unplugged() const {
   return !addresses_.empty();
 }
 
-/// The rules are installed while the node is still a duck, so that they do not delay a failover.
+/// The rules are installed before this machine becomes the holder, so that they do not delay a
+/// failover.
 void VipHolder::set_guards(Duration promise) {
   guards_promise_ = promise;
   guards_.clear();
   if (!are_guarded_) return;
   for (const os::VirtualAddress& it : addresses_)
     guards_.emplace_back(it, address_open_time(promise));
-  renew_guards_at_ = {};  // new rules are closed
+  renewals_.make_due();  // new rules are closed
   const os::AddressCache cache;
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     if (!install_guard(i, cache)) return;  // renew() tries again
@@ -107,16 +109,17 @@ bool VipHolder::are_addresses_free(Instant now) {
   if (probe_deadline_) {
     if (now < *probe_deadline_) return false;
     const bool is_claimed = read_probes().has_value();
-    if (!is_claimed && now >= request_->free_at) return true;
+    if (!is_claimed && now >= earliest_add_at()) return true;
     if (is_claimed) {
       const Duration pause = probe_pause_per_address * (std::ssize(addresses_) - 1);
-      request_->free_at = std::clamp(now + quick_probe_timeout + pause, request_->free_at,
-                                     std::max(request_->free_at, request_->surely_free_at));
+      paused_until_ = std::min(now + quick_probe_timeout + pause, request_->surely_free_at);
     }
   }
-  if (now >= request_->free_at - quick_probe_timeout) send_probes(now, quick_probe_timeout);
+  if (now >= earliest_add_at() - quick_probe_timeout) send_probes(now, quick_probe_timeout);
   return false;
 }
+
+Instant VipHolder::earliest_add_at() const { return std::max(request_->free_at, paused_until_); }
 
 /// Delays the start of a turn while all addresses are withheld, because the command could not bind
 /// them. The goose moves a service away from a dead link, but with any other lease only the health
@@ -137,15 +140,9 @@ bool VipHolder::awaits_links(const Beat& beat, Instant now) {
 
 std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now) {
   const Duration left = beat.lease_end ? *beat.lease_end - now : Duration{0};
-  const Duration until_last = left - lease_at_last_renewal(beat.promise, are_guarded_);
-  const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
-  last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
-  if (held_since_ && now < renew_guards_at_ && !is_last && !is_overdue_) return {};
-  renew_guards_at_ = now + address_open_interval(beat.promise);
-  const bool was_overdue =
-      std::exchange(is_overdue_, left < lease_needed_to_renew(beat.promise, are_guarded_));
-  if (is_overdue_ || is_forbidden()) return {};
-  if (is_last) std::ranges::fill(renew_at_, now);
+  const auto renewal = renewals_.take_due(now, left, beat.promise, !held_since_);
+  if (!renewal || is_forbidden()) return {};
+  if (renewal->is_last) std::ranges::fill(renew_at_, now);
   // Adding an address that is still being released would renew its lifetime, but this machine would
   // not receive its traffic. It must be removed first.
   if (!held_since_ && !vip_release_.finish()) {
@@ -162,7 +159,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   if (now >= renew_at_.back()) watch_links(now);
   if (auto kept = renew_lifetimes(now, left, cache); !kept) return kept;
   // Neighbours whose requests went unanswered would ask again only after a second.
-  if (!held_since_ || was_overdue) announcements_.restart(now);
+  if (!held_since_ || renewal->was_overdue) announcements_.restart(now);
   if (!held_since_) {
     held_since_ = now;
     probe_at_ = now + first_probe_delay;
@@ -183,7 +180,8 @@ std::expected<void, std::string> VipHolder::renew_guards(Instant now,
     // Somebody might have removed the rules, or the interface along with its address.
     const bool is_lost =
         is_due && held_since_ && !links_[i].is_withheld() && !os::has_address(addresses_[i], cache);
-    if (is_lost || (is_due && !guards_[i].is_installed())) {
+    const bool needs_rules = is_lost || (is_due && !guards_[i].is_installed());
+    if (needs_rules) {
       if (auto installed = install_guard(i, cache); !installed) return installed;
     }
     if (const auto opened = guards_[i].open(); !opened) {
@@ -268,11 +266,10 @@ std::optional<Instant> VipHolder::wake_at() const {
   if (is_releasing()) return host_.now() + os::VipRelease::poll_interval;
   if (!request_) return std::nullopt;
   const Instant probed_at = probe_deadline_.value_or(probe_at_);
-  const Instant renewed_at =
-      std::min(std::max(std::ranges::min(renew_at_), renew_guards_at_), last_renewal_at_);
+  const Instant renewed_at = renewals_.next_at(std::ranges::min(renew_at_));
   if (held_since_) return std::min({probed_at, renewed_at, announcements_.next_at()});
   if (host_.now() >= request_->surely_free_at) return std::nullopt;  // wait for the next beat
-  return probe_deadline_.value_or(request_->free_at - quick_probe_timeout);
+  return probe_deadline_.value_or(earliest_add_at() - quick_probe_timeout);
 }
 
 bool VipHolder::release() {

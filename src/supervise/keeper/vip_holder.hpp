@@ -16,10 +16,11 @@
 #include "supervise/keeper_core/announcements.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "supervise/keeper_core/messages.hpp"
+#include "supervise/keeper_core/renewal_schedule.hpp"
 
 namespace duckduckgoose::keeper {
 
-/// Holds the virtual IPs, which this machine has only while its node is the goose
+/// Holds the virtual IPs, which this machine has only while it is the holder of their lease
 /// (docs/virtual-ip.md). The kernel blocks or removes each address unless this class renews it in
 /// time, so the addresses are given up even if every process dies.
 class VipHolder {
@@ -27,7 +28,10 @@ class VipHolder {
   VipHolder(const Host& host, const os::Workload& workload);
 
   /// Makes maintain() add the addresses as soon as `when` allows, and keep them until release().
-  void acquire(const TakeAddresses& when) { request_ = when; }
+  void acquire(const TakeAddresses& when) {
+    request_ = when;
+    paused_until_ = {};
+  }
   /// True if this machine has the addresses, except for any that a VipLink is withholding.
   [[nodiscard]] bool has_addresses() const { return held_since_.has_value(); }
 
@@ -64,6 +68,7 @@ class VipHolder {
  private:
   void set_guards(Duration promise);
   [[nodiscard]] bool are_addresses_free(Instant now);
+  [[nodiscard]] Instant earliest_add_at() const;
   [[nodiscard]] bool awaits_links(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew_guards(Instant now,
@@ -93,23 +98,17 @@ class VipHolder {
   Duration guards_promise_{0};
   /// The argument of acquire(). None: the addresses are not wanted, so maintain() removes them.
   std::optional<TakeAddresses> request_;
+  /// After another machine has responded to a probe, the next probe ends no earlier than this.
+  Instant paused_until_;
   /// This machine might have one of the addresses. Initially true, because an earlier run might
   /// have left one behind.
   bool may_have_addresses_ = true;
   std::optional<Instant> held_since_;  ///< When the addresses were added. None: they are not here.
-  /// When to next renew the nftables rules that keep the addresses open. No regular renewal happens
-  /// before this.
-  Instant renew_guards_at_;
-  Instant guards_opened_at_;      ///< When all guards were last opened.
-  bool has_open_failed_ = false;  ///< The last attempt to open the guards failed.
-  /// A renewal was skipped because too little of the lease was left, so the addresses might be
-  /// closed.
-  bool is_overdue_ = false;
+  RenewalSchedule renewals_;
+  Instant guards_opened_at_;       ///< When all guards were last opened.
+  bool has_open_failed_ = false;   ///< The last attempt to open the guards failed.
   std::vector<Instant> renew_at_;  ///< When to next renew each address's lifetime.
-  /// When to make the final renewal before the lease expires, unless the lease is extended.
-  /// Instant::max(): none is scheduled.
-  Instant last_renewal_at_ = Instant::max();
-  std::vector<VipLink> links_;  ///< One for each address.
+  std::vector<VipLink> links_;     ///< One for each address.
   Announcements announcements_;
   os::ArpNdpProbe probe_;
   Instant probe_at_;  ///< When the next regular probe is sent.
