@@ -14,7 +14,7 @@ constexpr std::size_t closes_per_call = 16;
 
 }  // namespace
 
-/// Starts listening before releasing an address, because the next goose might announce it
+/// Starts listening before releasing an address, because the next holder might announce it
 /// immediately.
 bool VipRelease::begin(Instant now) {
   const AddressCache cache;
@@ -28,7 +28,7 @@ bool VipRelease::begin(Instant now) {
       pending_.push_back({.index = i});
       since_ = now;
       reset_.reset();
-      is_reset_ = false;
+      step_ = Step::closed;
     } else if (!remove_address(address)) {
       are_closed = false;
     }
@@ -50,24 +50,28 @@ void VipRelease::resume(Instant now) {
       static_cast<void>(close_address(addresses_[it.index]));
     if (std::ranges::count(claims, it.index, &ArpNdpProbe::Claim::index) > 0) it.is_claimed = true;
   }
-  is_reset_ = is_reset_ || reset_connections(now);
-  if (!is_reset_) return;
-  reset_.reset();
-  static_cast<void>(remove_address(addresses_[pending_.back().index]));
-  pending_.pop_back();
+  if (step_ == Step::closed) begin_reset_if_due(now);
+  if (step_ == Step::resetting) continue_reset(now);
+  if (step_ == Step::removing) {
+    static_cast<void>(remove_address(addresses_[pending_.back().index]));
+    pending_.pop_back();
+  }
 }
 
-/// Returns true once step 2 has finished.
-bool VipRelease::reset_connections(Instant now) {
-  if (!reset_) {
-    if (now < since_ + timeout && !std::ranges::all_of(pending_, &PendingRelease::is_claimed))
-      return false;
-    std::vector<VirtualAddress> released;
-    released.reserve(pending_.size());
-    for (const PendingRelease& it : pending_) released.push_back(addresses_[it.index]);
-    reset_.emplace(std::move(released));
-  }
-  return reset_->resume(reset_time_per_call) || now >= since_ + reset_timeout;
+void VipRelease::begin_reset_if_due(Instant now) {
+  if (now < since_ + timeout && !std::ranges::all_of(pending_, &PendingRelease::is_claimed)) return;
+  std::vector<VirtualAddress> released;
+  released.reserve(pending_.size());
+  for (const PendingRelease& it : pending_) released.push_back(addresses_[it.index]);
+  reset_.emplace(std::move(released));
+  step_ = Step::resetting;
+}
+
+void VipRelease::continue_reset(Instant now) {
+  const bool is_done = reset_->resume(reset_time_per_call) || now >= since_ + reset_timeout;
+  if (!is_done) return;
+  reset_.reset();
+  step_ = Step::removing;
 }
 
 bool VipRelease::finish() {

@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::os {
 
-/// Releases the goose's virtual IPs from this machine, in three steps:
+/// Releases a holder's virtual IPs from this machine, in three steps:
 ///
 /// 1. begin() stops receiving packets for the addresses. Another machine can then take them over.
 /// 2. Their TCP connections are reset once another machine announces the addresses, or after
@@ -24,8 +24,8 @@ namespace duckduckgoose::os {
 /// blocks.
 class VipRelease {
  public:
-  /// How long to wait for the next goose to announce the addresses before resetting the connections
-  /// anyway.
+  /// How long to wait for the next holder to announce the addresses before resetting the
+  /// connections anyway.
   static constexpr Duration timeout = std::chrono::milliseconds{100};
   /// The timeout for resetting the connections. A thousand resets take 30 ms, but this process
   /// might be starved of CPU. For IPv4, resets stop working once the address expires, after 1 to 2
@@ -53,14 +53,18 @@ class VipRelease {
     std::size_t index = 0;    ///< The position of the address in `addresses_`.
     bool is_claimed = false;  ///< Another machine has announced the address.
   };
-  [[nodiscard]] bool reset_connections(Instant now);
+  /// The three steps, in order.
+  enum class Step { closed, resetting, removing };
+
+  void begin_reset_if_due(Instant now);
+  void continue_reset(Instant now);
 
   std::vector<VirtualAddress> addresses_;
   ArpNdpProbe probe_;
   std::vector<PendingRelease> pending_;
   Instant since_;                         ///< When the last of `pending_` was closed.
-  std::optional<ConnectionReset> reset_;  ///< None: step 2 is not in progress.
-  bool is_reset_ = false;                 ///< Step 2 has finished.
+  std::optional<ConnectionReset> reset_;  ///< Set during Step::resetting.
+  Step step_ = Step::closed;              ///< The step that `pending_` has reached.
   std::size_t call_count_ = 0;            ///< How often resume() has had something to do.
 };
 

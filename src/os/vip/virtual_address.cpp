@@ -114,7 +114,7 @@ bool means_whole_network(const VirtualAddress& address, int prefix) {
   return host == 0 || host == hosts;
 }
 
-/// The kernel accepts a network or broadcast address, but no client could reach the goose on it.
+/// The kernel accepts a network or broadcast address, but no client could reach the holder on it.
 std::expected<void, std::string> check_that_a_machine_can_have(const VirtualAddress& address) {
   const AddressCache cache;
   std::vector<int> prefixes{address.prefix.value_or(bits_of(address))};
