@@ -14,5 +14,5 @@ add_library(ddg_processes STATIC
   vip/address_guard.cpp vip/address_routes.cpp process/watchdog_thread.cpp process/change_hook.cpp vip/arp_ndp_probe.cpp vip/connection_reset.cpp
   process/containment.cpp vip/vip_release.cpp process/orphan_reaper.cpp process/inspector.cpp vip/netlink.cpp vip/nftables.cpp ports.cpp
   process/controlling_terminal.cpp process/standard_input.cpp
-  process/side_process.cpp process/watchdog_process.cpp vip/virtual_address.cpp)
+  process/side_process.cpp process/watchdog_process.cpp vip/packet_socket.cpp vip/virtual_address.cpp)
 target_link_libraries(ddg_processes PUBLIC ddg_os)

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "os/process/processes.hpp"
-#include "os/vip/arp_ndp_probe.hpp"
 #include "os/vip/netlink.hpp"
 #include "os/vip/nftables.hpp"
+#include "os/vip/packet_socket.hpp"
 
 /// The rules for 10.0.0.5 in `nft list ruleset`. Each table also has the sets `guarded` and `open`.
 ///

@@ -61,14 +61,6 @@ int index_of(const std::string& interface) {
   return static_cast<int>(if_nametoindex(interface.c_str()));
 }
 
-sockaddr_ll place_of(int interface, std::uint16_t type) {
-  sockaddr_ll place{};
-  place.sll_family = AF_PACKET;
-  place.sll_protocol = htons(type);
-  place.sll_ifindex = interface;
-  return place;
-}
-
 /// Sends an ARP request for the address, with `from` as the sender IP. Announcements are requests
 /// too, because Linux ignores an ARP reply that arrives within a second of the previous one.
 void send_arp(const VirtualAddress& address, const HardwareAddress& here, const std::string& from) {
@@ -225,19 +217,6 @@ bool is_router(const std::string& interface) {
 
 }  // namespace
 
-std::error_code send_frame(Descriptor& packet_socket, int interface, std::uint16_t type,
-                           const HardwareAddress& to, std::string_view payload) {
-  sockaddr_ll place = place_of(interface, type);
-  place.sll_halen = ETH_ALEN;
-  std::ranges::copy(to, std::begin(place.sll_addr));
-  if (!packet_socket.is_open())
-    packet_socket = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  const bool is_sent = packet_socket.is_open() &&
-                       sendto(packet_socket.get(), payload.data(), payload.size(), MSG_DONTWAIT,
-                              reinterpret_cast<const sockaddr*>(&place), sizeof place) >= 0;
-  return {is_sent ? 0 : errno, std::generic_category()};
-}
-
 void announce_address(const VirtualAddress& address) {
   const auto here = hardware_address(address.interface);
   if (!here) return;
@@ -275,7 +254,7 @@ void ArpNdpProbe::listen() {
     static_cast<void>(read_announcements(it.socket, it.family));
     if (!hardware_address(it.interface)) continue;
     const sockaddr_ll place =
-        place_of(index_of(it.interface), it.family == AF_INET ? ETH_P_ARP : ETH_P_IPV6);
+        packet_address(index_of(it.interface), it.family == AF_INET ? ETH_P_ARP : ETH_P_IPV6);
     static_cast<void>(
         bind(it.socket.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place));
   }

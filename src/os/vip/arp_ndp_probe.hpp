@@ -1,28 +1,15 @@
 #pragma once
 
-#include <array>
 #include <cstddef>
-#include <cstdint>
 #include <string>
-#include <string_view>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "os/descriptor.hpp"
+#include "os/vip/packet_socket.hpp"
 #include "os/vip/virtual_address.hpp"
 
 namespace duckduckgoose::os {
-
-/// An Ethernet MAC address.
-using HardwareAddress = std::array<std::uint8_t, 6>;
-
-/// Sends an Ethernet frame of this EtherType without blocking, and opens `packet_socket` first if
-/// it is closed. Keep the socket: closing it blocks for an RCU grace period, often more than 10 ms,
-/// which could make the keeper miss a deadline. It receives nothing.
-[[nodiscard]] std::error_code send_frame(Descriptor& packet_socket, int interface,
-                                         std::uint16_t type, const HardwareAddress& to,
-                                         std::string_view payload);
 
 /// Uses ARP or NDP to detect other machines on the link that have one of the given IP addresses. A
 /// machine announces an address on acquiring it, and in reply to a request. On an interface without
