@@ -184,11 +184,12 @@ class Turn {
   [[nodiscard]] Instant aside_until() const {
     return is_exiting_ || readiness_ == Readiness::unready ? Instant::max() : aside_until_;
   }
-  /// All members that the state-space search varies.
+  /// All members except the constant options. The state-space search varies each of them.
   [[nodiscard]] auto state() const {
     return std::tuple{
-        state_.get(), lease_,     reason_,     offer_,      successor_deadline_, release_deadline_,
-        restart_at_,  permitted_, work_limit_, is_exiting_, is_failing_,         is_superseded_};
+        state_.get(),      lease_,         reason_,      offer_,      successor_deadline_,
+        release_deadline_, restart_at_,    permitted_,   work_limit_, is_exiting_,
+        is_failing_,       is_superseded_, aside_until_, readiness_};
   }
 
  private:

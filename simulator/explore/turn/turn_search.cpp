@@ -36,20 +36,41 @@ enum class TurnSearch::Event : std::uint8_t {
   supersede,
   stop,
   await_release,
-  confirm_release
+  confirm_release,
+  change_readiness,
+  change_failing,
+  stand_aside,
+  limit_work
 };
 
 namespace {
 
 using runner::Turn;
 
-constexpr auto turn_event_texts = std::to_array<std::string_view>(
-    {"the runner starts", "a step of time passes", "the deadline is handled", "a lease is granted",
-     "the lease is renewed", "a successor is found", "the job is permitted", "the work begins",
-     "the on-duck hook is retried", "the work ends", "the on-duck hook fails", "the lease runs low",
-     "the failing work is offered", "the offer is withdrawn", "the command exits",
-     "the turn is superseded", "SIGTERM", "the runner waits for a confirmation",
-     "the release is confirmed"});
+constexpr auto turn_event_texts =
+    std::to_array<std::string_view>({"the runner starts",
+                                     "a step of time passes",
+                                     "the deadline is handled",
+                                     "a lease is granted",
+                                     "the lease is renewed",
+                                     "a successor is found",
+                                     "the job is permitted",
+                                     "the work begins",
+                                     "the on-duck hook is retried",
+                                     "the work ends",
+                                     "the on-duck hook fails",
+                                     "the lease runs low",
+                                     "the failing work is offered",
+                                     "the offer is withdrawn",
+                                     "the command exits",
+                                     "the turn is superseded",
+                                     "SIGTERM",
+                                     "the runner waits for a confirmation",
+                                     "the release is confirmed",
+                                     "the readiness changes",
+                                     "the work begins or ceases to fail",
+                                     "the machine begins or ceases to stand aside",
+                                     "the job's time is limited"});
 
 constexpr auto turn_kinds = std::to_array<Turn::Options>(
     {{}, {.ends_with_command = true}, {.needs_permit = true}, {.keeps_handover_reason = true}});
@@ -65,7 +86,9 @@ bool may_run(const Turn& turn, Instant now) {
 }  // namespace
 
 std::span<const TurnWorld> turn_worlds() {
-  static constexpr std::array all{TurnWorld{.name = "turn", .steps = 8, .turns = 3}};
+  static constexpr std::array all{
+      TurnWorld{.name = "turn", .steps = 8, .turns = 3},
+      TurnWorld{.name = "turn_all_events", .steps = 5, .turns = 2, .has_all_events = true}};
   return all;
 }
 
@@ -126,6 +149,12 @@ bool TurnSearch::is_possible(const State& state, Event event) const {
     case Event::await_release:
     case Event::confirm_release:
       return state.is_exiting;
+    case Event::change_readiness:
+    case Event::change_failing:
+    case Event::stand_aside:
+      return world_.has_all_events;
+    case Event::limit_work:
+      return world_.has_all_events && turn_kinds.at(state.kind).needs_permit;
   }
   std::unreachable();
 }
@@ -185,6 +214,27 @@ void TurnSearch::apply(State& state, Event event) {
     case Event::confirm_release:
       return observe(
           state, turn.await_release(now, event == Event::await_release ? now + turn_step : now));
+    case Event::change_readiness:
+    case Event::change_failing:
+    case Event::stand_aside:
+    case Event::limit_work:
+      return change_circumstances(state, event);
+  }
+}
+
+void TurnSearch::change_circumstances(State& state, Event event) {
+  if (event == Event::change_readiness) {
+    state.readiness = Turn::Readiness((std::to_underlying(state.readiness) + 1) % 3);
+    observe(state, state.turn.set_readiness(state.readiness));
+  } else if (event == Event::change_failing) {
+    state.is_failing = !state.is_failing;
+    state.turn.set_failing(state.is_failing);
+  } else if (event == Event::stand_aside) {
+    state.aside_until = state.aside_until == Instant{} ? turn_time(world_.steps) : Instant{};
+    observe(state, state.turn.stand_aside(state.aside_until));
+  } else {
+    state.work_limit = turn_time(state.step + 1);
+    observe(state, state.turn.limit_work(state.work_limit));
   }
 }
 
@@ -214,6 +264,10 @@ void TurnSearch::observe(State& state, const Turn::Effects& effects) {
          "the lease is renewed although the on-duck hook has failed", state);
   expect(!state.turn.can_exit() || !state.lease || !state.is_renewed, "exit",
          "the runner can exit in the middle of its turn", state);
+  const bool declines = state.is_exiting || state.readiness == Turn::Readiness::unready;
+  expect(state.turn.aside_until() == (declines ? Instant::max() : state.aside_until), "aside",
+         "the machine asks for a lease at the wrong time", state);
+  expect(!effects.lapsed_at || !state.is_failing, "lapse", "failing work counts as lapsed", state);
   if (const auto it = TransitionCoverage::install().take_unlisted())
     expect(false, "transition", *it, state);
 }
@@ -229,6 +283,7 @@ void TurnSearch::check_start(const State& state) {
       !turn_kinds.at(state.kind).needs_permit || state.permitted == state.token;
   expect(is_valid && is_permitted && !state.is_revoked && !state.has_failed && !state.is_exiting,
          "lease", "work can start without a valid lease", state);
+  expect(shown->until <= state.work_limit, "lease", "a job can outlive its time limit", state);
 }
 
 /// From now on, neither the node nor the store responds. The work ends, either when the lease has
@@ -254,7 +309,8 @@ void TurnSearch::add(const State& state) {
       [&state](const auto&... members) {
         return print_of(members..., state.kind, state.step, state.lease, state.token,
                         state.permitted, state.is_renewed, state.has_programs, state.owes_report,
-                        state.has_failed, state.is_revoked, state.is_exiting, state.awaits_answer);
+                        state.has_failed, state.is_revoked, state.is_exiting, state.awaits_answer,
+                        state.readiness, state.is_failing, state.aside_until, state.work_limit);
       },
       state.turn.state());
   if (!seen_.insert(print).second && !violation_) return;

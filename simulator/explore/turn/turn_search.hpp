@@ -19,6 +19,8 @@ struct TurnWorld {
   std::string_view name{};
   int steps = 0;            ///< How often time advances. A lease lasts two steps.
   std::uint64_t turns = 0;  ///< How many leases are granted.
+  /// The readiness, the failures and a job's time limit change too. This multiplies the states.
+  bool has_all_events = false;
 };
 [[nodiscard]] std::span<const TurnWorld> turn_worlds();
 
@@ -56,6 +58,10 @@ class TurnSearch {
     bool is_revoked = false;   ///< The lease was given back or superseded.
     bool is_exiting = false;
     bool awaits_answer = false;
+    runner::Turn::Readiness readiness = runner::Turn::Readiness::ready;
+    bool is_failing = false;
+    Instant aside_until{};
+    Instant work_limit = Instant::max();
     std::size_t parent = 0;
     std::size_t depth = 0;
     Event event{};
@@ -63,6 +69,7 @@ class TurnSearch {
 
   [[nodiscard]] bool is_possible(const State& state, Event event) const;
   void apply(State& state, Event event);
+  void change_circumstances(State& state, Event event);
   void observe(State& state, const runner::Turn::Effects& effects);
   void check_start(const State& state);
   void check_that_it_ends(State state, bool is_stopped);
