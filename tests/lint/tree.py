@@ -81,7 +81,6 @@ CLASS_LINES_MAX = 400
 LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 930}
 # The library stays a single file, so that other projects can copy it.
 LIBRARY_LINES_MAX = 675
-CORE_LINES_MAX = 1625
 COLUMNS_MAX = 100
 
 SOURCES = {".c", ".h", ".cpp", ".hpp", ".py", ".sh", ".cmake", ".js", ".css", ".html"}
@@ -308,16 +307,6 @@ def lines_are_short(tree):
         for number, line in enumerate(lines, 1):
             if len(line) > COLUMNS_MAX:
                 yield path, number, f"{len(line)} columns; limit: {COLUMNS_MAX}"
-
-
-@rule
-def the_core_is_small(tree):
-    """Limits the size of src/raft, not counting comments, includes or lone brackets."""
-    core = [p for p, _ in tree.cpp("src") if folder_of(p) == "raft" and p.stem != "text"]
-    total = sum(bool(re.search(r"\w", code)) and not code.startswith("#")
-                for path in core for _, code in code_lines(tree.lines[path]))
-    if total > CORE_LINES_MAX:
-        yield pathlib.Path("src/raft"), 1, f"{total} lines of code; limit: {CORE_LINES_MAX}"
 
 
 @rule

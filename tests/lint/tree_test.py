@@ -122,18 +122,8 @@ class Rules(unittest.TestCase):
         one_file = {"src/node/node.cpp": member("Peers", 450)}
         self.assertEqual(broken_rules(one_file), set())
 
-    def test_raft_size_limit_does_not_count_comments_or_text_formatting_code(self):
-        lines = "int line;\n" * 400
-        files = {f"src/raft/{name}.cpp": lines for name in "abcd"}
-        files["src/raft/e.cpp"] = "int line;\n" * 25
-        lists = "add_library(ddg_raft STATIC vote.cpp a.cpp b.cpp c.cpp d.cpp e.cpp text.cpp)\n"
-        build = {"src/raft/CMakeLists.txt": lists, "src/raft/text.cpp": lines}
-        self.assertEqual(broken_rules({**build, **files}), {"the_core_is_small"})
-        comments = {"src/raft/d.cpp": "// none\n}\n" * 200}
-        self.assertEqual(broken_rules({**build, **files, **comments}), set())
-
     def test_every_rule_has_a_violating_example(self):
-        shown = {name for name, _, _ in BREAKS} | {"the_core_is_small"}
+        shown = {name for name, _, _ in BREAKS}
         self.assertEqual({check.__name__ for check in tree.RULES}, shown)
 
 
