@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "raft/election_timing.hpp"
 #include "raft/raft.hpp"
 
 /// Voting and campaigning: rules 2, 3, 4 and 6; thesis 3.4, 3.6, 9.6.
@@ -63,7 +64,8 @@ void Raft::yield_to(const Rival& rival) {
   if (std::holds_alternative<PreCandidate>(role_) && is_outranked_by(rival.id))
     become_follower(std::nullopt, leadership().cause, now_);
   if (auto* follower = std::get_if<Follower>(&role_)) {
-    const Duration wait = record_.config.promise / 6 + jitter_ / 10;
+    const Duration wait =
+        election::yield_time(record_.config.promise) + election::tie_break_delay(jitter_);
     follower->campaign_at = std::max(follower->campaign_at, rival.since + wait);
   }
 }
@@ -207,11 +209,12 @@ void Raft::campaign() {
 /// because TCP recovers a lost packet sooner if others follow it. The round stays the same, so a
 /// distant voter's reply still counts.
 void Raft::request_votes() {
-  const Duration soon = std::max(short_delay_max_, jitter_max() / 5);
+  const Duration soon = election::quick_retry_interval(jitter_max(), short_delay_max_);
   const Duration promise = record_.config.promise;
   VoteRequest request;
   if (auto* asking = std::get_if<PreCandidate>(&role_)) {
-    asking->retry_at = now_ + (asking->hurries ? soon : promise / 2 + jitter_);
+    asking->retry_at =
+        now_ + (asking->hurries ? soon : election::slow_retry_interval(promise, jitter_));
     request = {true, asking->asked, asking->round, promise, releases_.last()};
   } else {
     auto& candidate = std::get<Candidate>(role_);
@@ -332,9 +335,10 @@ void Raft::raise_promise_max(Duration length) {
 /// have expired: the first in line almost immediately, then the second, and then all others,
 /// within 150 ms in total. The random part separates voters that share a turn.
 Instant Raft::free_to_campaign_at(NodeId leader) const {
-  const auto turn = std::min<std::ptrdiff_t>(voters_ahead(leader, {}), 2);
-  return promises_.barred_until(self_, now_).value_or(now_ + record_.config.promise) +
-         turn * jitter_max() / 4 + jitter_ / 10;
+  const Instant free_at =
+      promises_.barred_until(self_, now_).value_or(now_ + record_.config.promise);
+  const Duration turn = election::turn_delay(voters_ahead(leader, {}), jitter_max());
+  return free_at + turn + election::tie_break_delay(jitter_);
 }
 
 Cause Raft::campaign_cause() const {
