@@ -183,7 +183,7 @@ void Raft::pre_campaign() {
     campaign();
     return;
   }
-  request_votes();
+  request_votes(std::get<PreCandidate>(role_));
 }
 
 void Raft::campaign() {
@@ -202,25 +202,35 @@ void Raft::campaign() {
     become_leader();
     return;
   }
-  request_votes();
+  request_votes(std::get<Candidate>(role_));
 }
 
 /// A request is repeated because the voter's promise might have expired since it refused, and
 /// because TCP recovers a lost packet sooner if others follow it. The round stays the same, so a
 /// distant voter's reply still counts.
-void Raft::request_votes() {
-  const Duration soon = election::quick_retry_interval(jitter_max(), short_delay_max_);
+void Raft::request_votes(PreCandidate& asking) {
   const Duration promise = record_.config.promise;
-  VoteRequest request;
-  if (auto* asking = std::get_if<PreCandidate>(&role_)) {
-    asking->retry_at =
-        now_ + (asking->hurries ? soon : election::slow_retry_interval(promise, jitter_));
-    request = {true, asking->asked, asking->round, promise, releases_.last()};
-  } else {
-    auto& candidate = std::get<Candidate>(role_);
-    candidate.retry_at = now_ + soon;
-    request = {false, record_.term, candidate.round.id, candidate.round.promise, releases_.last()};
-  }
+  const Duration interval = asking.hurries
+                                ? election::quick_retry_interval(jitter_max(), short_delay_max_)
+                                : election::slow_retry_interval(promise, jitter_);
+  asking.retry_at = now_ + interval;
+  send_to_other_voters({.pre = true,
+                        .asked = asking.asked,
+                        .round = asking.round,
+                        .promise = promise,
+                        .release = releases_.last()});
+}
+
+void Raft::request_votes(Candidate& candidate) {
+  candidate.retry_at = now_ + election::quick_retry_interval(jitter_max(), short_delay_max_);
+  send_to_other_voters({.pre = false,
+                        .asked = record_.term,
+                        .round = candidate.round.id,
+                        .promise = candidate.round.promise,
+                        .release = releases_.last()});
+}
+
+void Raft::send_to_other_voters(const VoteRequest& request) {
   for (const Member& member : record_.config.members) {
     if (member.id != self_.id) send(member.id, request, true);
   }

@@ -121,11 +121,16 @@ void Raft::expire_lease() {
 void Raft::on(const Tick& /*tick*/) {
   if (auto* follower = std::get_if<Follower>(&role_)) {
     if (now_ >= follower->campaign_at) pre_campaign();
-  } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
-    if (now_ >= asking->retry_at) now_ < asking->stale_at ? request_votes() : pre_campaign();
-  } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
+  } else if (auto* asking = std::get_if<PreCandidate>(&role_)) {
+    if (now_ < asking->retry_at) return;
+    if (now_ < asking->stale_at) {
+      request_votes(*asking);
+    } else {
+      pre_campaign();
+    }
+  } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
     if (now_ >= candidate->give_up_at) return lose_election();
-    if (now_ >= candidate->retry_at) request_votes();
+    if (now_ >= candidate->retry_at) request_votes(*candidate);
   } else if (now_ >= std::get<Leader>(role_).heartbeat_at) {
     send_next_round();
   }

@@ -266,7 +266,9 @@ class Raft {
   [[nodiscard]] Duration founder_delay() const;
   [[nodiscard]] Duration campaign_spacing() const;
   void campaign();
-  void request_votes();
+  void request_votes(PreCandidate& asking);
+  void request_votes(Candidate& candidate);
+  void send_to_other_voters(const VoteRequest& request);
   void lose_election();
   [[nodiscard]] bool can_still_win(const Candidate& candidate) const;
   void retry_soon();
