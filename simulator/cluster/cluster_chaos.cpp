@@ -115,9 +115,21 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
 ChaosResult ClusterChaos::run() {
   ChaosResult result;
   found();
-  if (!is_over()) jobs_ ? faults_around_jobs() : many_faults();
+  if (!is_over()) {
+    if (jobs_) {
+      faults_around_jobs();
+    } else {
+      many_faults();
+    }
+  }
   if (!is_over()) clear_sky(result);
-  if (!is_over()) jobs_ ? jobs_->drill() : drill();
+  if (!is_over()) {
+    if (jobs_) {
+      jobs_->drill();
+    } else {
+      drill();
+    }
+  }
   result.violation = checker_.violation();
   cluster_.add_to(result);
   result.counts.faults = faults_;

@@ -53,8 +53,8 @@ void Chaos::take(Action action) {
     case Action::hold:
       return world_.hold(goose_or_any(), prng_.up_to(plan_.promise * 2));
     case Action::work:
-      return world_.places()[place].works ? world_.end_work(place, prng_.below(4) != 0)
-                                          : world_.begin_work(goose_or_any());
+      if (world_.places()[place].works) return world_.end_work(place, prng_.below(4) != 0);
+      return world_.begin_work(goose_or_any());
     case Action::stand_aside:
       return world_.stand_aside(place, prng_.up_to(plan_.promise * 4));
     case Action::remove:

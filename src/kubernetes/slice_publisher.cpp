@@ -51,7 +51,11 @@ void SlicePublisher::read() {
   api_.send({.target = path_}, [this](const ApiClient::Result& response) {
     is_busy_ = false;
     if (!turn_) return read_to_withdraw();
-    response ? on_read(*response) : fail(response.error().message);
+    if (response) {
+      on_read(*response);
+    } else {
+      fail(response.error().message);
+    }
   });
 }
 
@@ -170,7 +174,11 @@ void SlicePublisher::remove_endpoints(const std::string& version) {
 }
 
 void SlicePublisher::retry_withdrawal(const ApiError& error) {
-  error.is_refusal() ? end_withdrawal(error.message) : read_after(withdrawal_backoff);
+  if (error.is_refusal()) {
+    end_withdrawal(error.message);
+  } else {
+    read_after(withdrawal_backoff);
+  }
 }
 
 void SlicePublisher::end_withdrawal(const std::string& failure) {

@@ -127,7 +127,8 @@ void ConnectAttempt::State::connected(Socket& socket, Error error) {
     Error ignored;
     socket.set_option(asio::ip::tcp::no_delay{true}, ignored);
     TcpConnection plain{Stream{std::move(socket)}, to_string(remote)};
-    return options.credentials ? start_tls(std::move(plain)) : finish(std::move(plain));
+    if (options.credentials) return start_tls(std::move(plain));
+    return finish(std::move(plain));
   }
   was_refused = was_refused || error == asio::error::connection_refused;
   std::erase_if(attempts, [&](const auto& it) { return it.get() == &socket; });

@@ -136,7 +136,12 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
       set_timeout();
       on_part_(std::exchange(parser_.body(), {}));
     }
-    if (!is_over_) parser_.done() ? succeed() : receive();
+    if (is_over_) return;
+    if (parser_.done()) {
+      succeed();
+    } else {
+      receive();
+    }
   }
 
   void succeed() {

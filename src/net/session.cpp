@@ -83,7 +83,11 @@ void Session::start(std::list<std::shared_ptr<Session>>::iterator position) {
     if (error) return self->close();
     if (first != tls_handshake) return self->read();
     self->enter(Phase::handshake_queued);
-    self->server_->credentials ? self->do_handshake() : self->refuse_tls();
+    if (self->server_->credentials) {
+      self->do_handshake();
+    } else {
+      self->refuse_tls();
+    }
   });
 }
 
@@ -195,7 +199,8 @@ void Session::on_read(std::size_t bytes) {
     case Phase::streaming:
     case Phase::draining:
       drained_bytes_ += bytes;
-      return drained_bytes_ > drain_bytes_max ? close() : read();
+      if (drained_bytes_ > drain_bytes_max) return close();
+      return read();
     case Phase::handshake_queued:
     case Phase::handshake:
     case Phase::handling:
@@ -384,7 +389,11 @@ void Session::on_written() {
   if (!keep_alive_ || server_->is_stopping) return drain();
   parser_.reset();
   enter(Phase::idle);
-  begin_ == end_ ? read() : schedule_next_request();
+  if (begin_ == end_) {
+    read();
+  } else {
+    schedule_next_request();
+  }
 }
 
 ResponseStream::SendResult Session::send(std::string_view text) {

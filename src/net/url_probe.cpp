@@ -28,10 +28,14 @@ class UrlProbe {
       if (response_.status()) return loop_.stop();
       fail(stream_ ? no_response : no_connection, "did not respond in time");
     });
-    connect_.emplace(
-        loop_, address_, options, [this](std::expected<TcpConnection, DialError> made) {
-          made ? send(std::move(made->stream)) : fail(no_connection, made.error().reason);
-        });
+    connect_.emplace(loop_, address_, options,
+                     [this](std::expected<TcpConnection, DialError> made) {
+                       if (made) {
+                         send(std::move(made->stream));
+                       } else {
+                         fail(no_connection, made.error().reason);
+                       }
+                     });
   }
 
   std::expected<void, ProbeError> run() {

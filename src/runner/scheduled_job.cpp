@@ -67,8 +67,8 @@ void ScheduledJob::on_hello(const names::NodeHello& hello) {
   is_node_unusable_ = !hello.jobs || hello.refused || (hold_ && !hello.holds);
   if (!is_node_unusable_) {
     awaits_service_ = hold_.has_value();
-    return hold_ ? hold_->send_request()
-                 : apply_effects(invocation_.on_connected(net::Loop::now()));
+    if (hold_) return hold_->send_request();
+    return apply_effects(invocation_.on_connected(net::Loop::now()));
   }
   last_response_.why =
       hello.refused.value_or(fmt::format("the local node runs an older version that does not "

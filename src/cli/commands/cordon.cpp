@@ -323,7 +323,11 @@ Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const Tar
     if (might_pass && Clock::now() < end) continue;
     if (!obstacles || !obstacles->empty() || call.values.has_flag(Opt::quiet)) return obstacles;
     for (const std::string& line : stranded_service_lines(*names, node)) {
-      call.values.has_flag(Opt::json) ? print_error(line) : print_line(line);
+      if (call.values.has_flag(Opt::json)) {
+        print_error(line);
+      } else {
+        print_line(line);
+      }
     }
     return obstacles;
   }

@@ -60,7 +60,11 @@ void RunnerSync::send() {
   call_ = peers_.call(goose->id, "POST", std::string{runners_target}, wire::to_json(update),
                       [this](const std::optional<wire::Reply>& reply) {
                         call_.reset();
-                        reply ? on_change() : start_over();
+                        if (reply) {
+                          on_change();
+                        } else {
+                          start_over();
+                        }
                       });
   if (!call_) start_over();
 }

@@ -181,7 +181,11 @@ void SupervisorDriver::publish_endpoint() {
 }
 
 void SupervisorDriver::withdraw_endpoint(std::function<void()> done) {
-  publisher_ ? publisher_->withdraw(std::move(done)) : done();
+  if (publisher_) {
+    publisher_->withdraw(std::move(done));
+  } else {
+    done();
+  }
 }
 
 bool SupervisorDriver::is_up() const {

@@ -109,7 +109,11 @@ bool WorkloadProcesses::forward_signal(int number) {
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
   if (number == SIGINT) was_cancelled_ = true;
-  number == SIGINT || number == SIGQUIT ? interrupt(command, number) : signal(number);
+  if (number == SIGINT || number == SIGQUIT) {
+    interrupt(command, number);
+  } else {
+    signal(number);
+  }
   return true;
 }
 

@@ -96,7 +96,8 @@ std::string Supervisor::why_stuck() const {
 void Supervisor::on(Step& step, Timer timer) {
   switch (timer) {
     case Timer::start:
-      return state_.is(State::scheduled) ? open(step) : service_.start_next(step);
+      if (state_.is(State::scheduled)) return open(step);
+      return service_.start_next(step);
     case Timer::start_timeout:
       return service_.on_hook_timeout(step);
     case Timer::health:
@@ -195,7 +196,10 @@ void Supervisor::open(Step& step) {
 
 void Supervisor::on(Step& step, const Response& response) {
   if (precedes_begin(response.request)) return on_acquired(step, response.ok);
-  if (response.request == Request::begin) return response.ok ? on_begun(step) : abort_opening(step);
+  if (response.request == Request::begin) {
+    if (response.ok) return on_begun(step);
+    return abort_opening(step);
+  }
   service_.on_response(step, response.request, response.ok);
   if (response.request == Request::start_warm_command) try_last_hook(step);
 }
