@@ -281,13 +281,13 @@ void NodeInstance::on_message(Message message, const wire::NamePayload& name_pay
   const bool has_no_goose = notice != nullptr && !notice->leader;
   const bool is_answer = std::holds_alternative<names::RenewResponse>(name_payload.renewal);
   if (is_answer) name_exchange_.on_names(from, name_payload, names::Transport::heartbeat);
-  name_exchange_.witness().before_step(message, name_payload);
+  name_exchange_.briefing().before_step(message, name_payload);
   const Term term = message.term;
   const auto* const heartbeat = std::get_if<Heartbeat>(&message.body);
   const auto round = heartbeat != nullptr ? std::optional{heartbeat->round} : std::nullopt;
   const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
   if (!why && round)
-    name_exchange_.witness().after_heartbeat(from, term, *round, stamp, name_payload.is_cautious);
+    name_exchange_.briefing().after_heartbeat(from, term, *round, stamp, name_payload.is_cautious);
   if (why) peers_.on_refused(from, *why);
   // The sender might be looking for the voters at stale addresses or host names.
   if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.on_link_up(from.id);

@@ -8,7 +8,7 @@ namespace duckduckgoose::node {
 
 namespace {
 
-constexpr std::string_view question_type = "names_request";
+constexpr std::string_view request_type = "names_request";
 
 void wake_by(std::optional<Instant>& wake_at, std::optional<Instant> at) {
   if (at) wake_at = std::min(*at, wake_at.value_or(*at));
@@ -30,7 +30,7 @@ void NameExchange::on_goose_change(const Leadership& leadership) {
   const std::optional<Tenure>& tenure = leadership.own_tenure;
   if (!tenure) return granter_.end_tenure();
   if (granter_.is_in(*tenure)) return;
-  granter_.begin_tenure(*tenure, witness_.earlier_grants(leadership.cause, tenure->term));
+  granter_.begin_tenure(*tenure, briefing_.earlier_grants(leadership.cause, tenure->term));
 }
 
 NameExchange::NodeState NameExchange::node_state() const {
@@ -50,7 +50,7 @@ void NameExchange::on_step() {
   const Leader* const leader = engine_.raft().leader();
   if (leader != nullptr && granter_.allocator() != nullptr) {
     const Instant now = net::Loop::now();
-    witness_.on_leading(now, leader->tenure.term, granter_.allocator()->is_cautious(now));
+    briefing_.on_leading(now, leader->tenure.term, granter_.allocator()->is_cautious(now));
   }
   for (const std::string& name : granter_.disables().update(engine_.config())) local_.wake(name);
   if (is_active() && node_state() != last_state_) update();
@@ -124,7 +124,7 @@ wire::NamePayload NameExchange::piggyback_for(const Message& message) {
   const Instant now = net::Loop::now();
   if (std::holds_alternative<Heartbeat>(message.body))
     return granter_.heartbeat_payload(message.to, now);
-  if (is_vote(message)) return witness_.vote_payload(now);
+  if (is_vote(message)) return briefing_.vote_payload(now);
   if (!is_active()) return {};
   const Raft& core = engine_.raft();
   const auto* const reply = std::get_if<HeartbeatReply>(&message.body);
@@ -155,7 +155,7 @@ void NameExchange::on_names(const Incarnation& from, const wire::NamePayload& na
 
 void NameExchange::on_unsupported(NodeId who, const std::string& type) {
   const auto leader = engine_.leadership().leader;
-  if (type != question_type || !leader || leader->id != who) return;
+  if (type != request_type || !leader || leader->id != who) return;
   outdated_goose_ = leader;
   context_.log.warn("names",
                     "stopping services on this machine: the goose runs an older version that does "

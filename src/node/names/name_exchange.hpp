@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "node/names/grant_witness.hpp"
+#include "node/names/grant_briefing.hpp"
 #include "node/names/local_services.hpp"
 #include "node/names/name_granter.hpp"
 
@@ -21,7 +21,7 @@ class NameExchange {
 
   [[nodiscard]] LocalServices& local() { return local_; }
   [[nodiscard]] NameGranter& granter() { return granter_; }
-  [[nodiscard]] GrantWitness& witness() { return witness_; }
+  [[nodiscard]] GrantBriefing& briefing() { return briefing_; }
   [[nodiscard]] RunnerSync& sync() { return sync_; }
 
   void on_goose_change(const Leadership& leadership);
@@ -60,7 +60,7 @@ class NameExchange {
   RunnerSync sync_{context_, engine_, peers_, [this] { return local_.local_runners(); }};
   LocalServices local_;
   NameGranter granter_;
-  GrantWitness witness_{context_, engine_, peers_};
+  GrantBriefing briefing_{context_, engine_, peers_};
   NodeState last_state_;  ///< The state at the last update().
   /// The last goose that did not understand a request about names because it runs an older version.
   /// It is not sent any more such frames.

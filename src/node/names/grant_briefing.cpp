@@ -1,4 +1,4 @@
-#include "node/names/grant_witness.hpp"
+#include "node/names/grant_briefing.hpp"
 
 #include <variant>
 
@@ -16,7 +16,7 @@ bool lacks_grant_limit(const Peers& peers, NodeId peer) {
 
 /// The candidate needs the turns even in an ordinary failover: it might have been paused while its
 /// own service moved (N18).
-wire::NamePayload GrantWitness::vote_payload(Instant now) {
+wire::NamePayload GrantBriefing::vote_payload(Instant now) {
   const Duration promise = engine_.config().promise;
   wire::NamePayload about{.grants_left = grant_history_.grants_left(now, promise)};
   grant_history_.on_vote(engine_.raft().barred_until().value_or(now));
@@ -25,7 +25,7 @@ wire::NamePayload GrantWitness::vote_payload(Instant now) {
   return about;
 }
 
-void GrantWitness::before_step(const Message& message, const wire::NamePayload& name_payload) {
+void GrantBriefing::before_step(const Message& message, const wire::NamePayload& name_payload) {
   const Term term = engine_.record().term;
   if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
   grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left);
@@ -33,7 +33,7 @@ void GrantWitness::before_step(const Message& message, const wire::NamePayload& 
   voter_turns_[message.from.id] = name_payload.turns;
 }
 
-names::EarlierGrants GrantWitness::earlier_grants(const Cause& election, Term term) const {
+names::EarlierGrants GrantBriefing::earlier_grants(const Cause& election, Term term) const {
   names::EarlierGrants earlier{
       .end = grant_history_.grants_end(net::Loop::now(), engine_.config().promise, term,
                                        election.electors, engine_.id()),
@@ -52,8 +52,8 @@ names::EarlierGrants GrantWitness::earlier_grants(const Cause& election, Term te
   return earlier;
 }
 
-void GrantWitness::after_heartbeat(const Incarnation& from, Term term, Round round,
-                                   ConfigVersion stamp, bool cautious) {
+void GrantBriefing::after_heartbeat(const Incarnation& from, Term term, Round round,
+                                    ConfigVersion stamp, bool cautious) {
   const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
   if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
   grant_history_.on_heartbeat(term, round, cautious || lacks_grant_limit(peers_, from.id),

@@ -18,9 +18,9 @@ namespace duckduckgoose::node {
 
 /// A voter's side of names: it tells a new goose about earlier grants (docs/protocol.md, rules N14,
 /// N15, N17 and N18).
-class GrantWitness {
+class GrantBriefing {
  public:
-  GrantWitness(const Context& context, const Engine& engine, const Peers& peers)
+  GrantBriefing(const Context& context, const Engine& engine, const Peers& peers)
       : context_{context}, engine_{engine}, peers_{peers} {
     grant_history_.on_vote(engine.raft().may_vote_at());  // This covers earlier runs' promises.
   }
