@@ -161,7 +161,7 @@ Result NameRequests::page_after(std::string_view name) const {
 }
 
 void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
-  const std::string name{wire::parse_name_path(net::path_of(request.target))->name};
+  const std::string name = name_in_path(request);
   const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
   const auto views = granter_.view(net::Loop::now());
@@ -280,10 +280,11 @@ std::optional<Duration> NameRequests::known_delay(const std::string& name) const
 }
 
 std::optional<names::NameAllocator::View> NameRequests::view_of(const std::string& name) const {
-  auto views = granter_.view(net::Loop::now());
+  const auto views = granter_.view(net::Loop::now());
   if (!views) return std::nullopt;
-  const auto view = std::ranges::find(*views, name, &names::NameAllocator::View::name);
-  return view == views->end() ? std::nullopt : std::optional{std::move(*view)};
+  const auto* const view = find_view(*views, name);
+  if (view == nullptr) return std::nullopt;
+  return *view;
 }
 
 /// A voter that has been down since before this node started might also run a version that is too
