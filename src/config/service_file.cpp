@@ -154,7 +154,7 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
 std::string why_value_is_ignored(const std::string& key, const std::string& value) {
   const auto work =
       read_workload_fields(Values{{}, Environment{Environment::Variables{{key, value}}}});
-  return work && !work->warnings.empty() ? work->warnings.front() : "";
+  return work && !work->warnings.empty() ? work->warnings.front().public_text : "";
 }
 
 std::string why_repeated(const std::string& key) {

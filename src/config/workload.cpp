@@ -85,7 +85,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
 void warn_of_signal_to_shell(ParsedWorkload& settings) {
   const os::Workload& workload = settings.programs;
   if (workload.kill_mode != os::KillMode::mixed || !os::stays_in_shell(workload.command)) return;
-  settings.warnings.emplace_back(
+  settings.warn(
       "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
       "programs it started are killed without a clean shutdown; put `exec` before the last "
       "program, as in CMD=cd /srv && exec celery worker");
@@ -170,7 +170,7 @@ Expected<ParsedWorkload> read_workload_fields(const Values& values) {
     const auto parsed = it.setting.field.parse(values, it.opt, work);
     if (parsed) continue;
     if (!it.setting.is_lenient || values.has_flag(it.opt)) return std::unexpected(parsed.error());
-    work.warnings.push_back(parsed.error().message + "; using " + default_of(it));
+    work.warn(parsed.error().message + "; using " + default_of(it));
   }
   return work;
 }
@@ -219,12 +219,12 @@ Expected<supervise::WorkloadSettings> prepare_workload(const ParsedWorkload& wor
     }
     it.is_guarded = known->second;
     if (!os::lacks_arp(it)) continue;
-    settings.warnings.push_back(fmt::format(
+    settings.warn(fmt::format(
         "{0} does not use ARP or NDP, so clients are not told when {1} moves; make sure that their "
         "routes (with WireGuard, AllowedIPs) follow the address, for example with an on-goose hook",
         it.interface, it.text));
   }
-  if (auto old = os::old_kernel_warning()) settings.warnings.push_back(*std::move(old));
+  if (auto old = os::old_kernel_warning()) settings.warn(*old);
   if (auto can = try_assign(choose_containment(work.containment_level), workload.containment);
       !can) {
     return std::unexpected(can.error());

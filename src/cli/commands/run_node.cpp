@@ -135,7 +135,7 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
     return config::to_command_error(can.error());
   if (auto can = node::read_secret(*settings); !can) return config::to_command_error(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
-  return work->warnings;
+  return work->private_warnings();
 }
 
 namespace {
@@ -196,7 +196,7 @@ Expected<int> run_node(const ParsedCommand& call) {
     if (auto can = try_assign(config::prepare_workload(*work), settings->workload); !can)
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
-    for (const std::string& it : work->warnings)
+    for (const std::string& it : work->private_warnings())
       config::print_problem(&call.command, call.values, LogLevel::warn, it);
   }
   settings->read_runner_port = [usual = installed_port()](const std::string& name) {

@@ -46,14 +46,14 @@ Expected<int> run_service(const ParsedCommand& call) {
   auto settings = prepare_runner(call, config, *units);
   if (!settings) return refusal(settings.error());
   if (*on_change) settings->on_change = std::bind_front(os::notify_change, **on_change);
-  std::ranges::copy(config.file.warnings, std::back_inserter(settings->workload->warnings));
+  for (const std::string& it : config.file.warnings) settings->workload->warn(it);
   if (systemd::is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
     config::print_problem(&call.command, call.values, LogLevel::warn,
                           os::not_enabled_warning(name));
   }
   if (auto it = config::ignored_variables_warning(call, config.values, name,
                                                   node_unit_name(config.port))) {
-    settings->workload->warnings.push_back(*std::move(it));
+    settings->workload->warn(*it);
   }
   if (!units->empty()) systemd::add_units(*units, config.values, *settings);
   const int exit_code = run_runner(*settings, call, config, *units);

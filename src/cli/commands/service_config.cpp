@@ -108,7 +108,7 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::MachineAccess
       if (!address || std::ranges::count(config.workload.programs.addresses, address->bytes,
                                          &os::VirtualAddress::bytes) == 0)
         continue;
-      config.workload.warnings.push_back(fmt::format(
+      config.workload.warn(fmt::format(
           "the virtual IP {} is also set in {}/{}, so two machines might hold it at the same time; "
           "if that file is a backup copy, move it to another directory",
           address->text, config::names_directory, other));
@@ -119,13 +119,13 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::MachineAccess
 void warn_of_risks(ServiceConfig& config, const config::MachineAccess& machine) {
   config::ParsedWorkload& work = config.workload;
   if (!work.has_command() && !work.ready.empty() && work.programs.health_check.empty()) {
-    work.warnings.emplace_back(
+    work.warn(
         "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
         "too, for example to the same check");
   }
   if (work.has_command() && !work.is_warm && work.ready == work.programs.health_check &&
       is_local_url(work.ready)) {
-    work.warnings.emplace_back(
+    work.warn(
         "DUCK_READY probes the same local URL as DUCK_HEALTH, but the service does not run on a "
         "spare; if that is the service's own URL, no machine will ever be ready");
   }

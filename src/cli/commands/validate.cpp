@@ -125,7 +125,7 @@ class Validator {
                         std::back_inserter(warnings));
       std::ranges::copy(systemd::setting_warnings(it), std::back_inserter(warnings));
     }
-    std::ranges::copy(config.workload.warnings, std::back_inserter(warnings));
+    std::ranges::copy(config.workload.private_warnings(), std::back_inserter(warnings));
     return warnings;
   }
 

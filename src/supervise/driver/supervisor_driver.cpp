@@ -63,7 +63,8 @@ void SupervisorDriver::start() {
     save_run_marker();
   }
   if (context_.workload) {
-    for (const std::string& it : context_.workload->warnings) context_.log.warn("setting", it);
+    for (const std::string& it : context_.workload->private_warnings())
+      context_.log.warn("setting", it);
   }
   if (vip_monitor_) {
     if (!os::has_guarded_vips(context_.workload->programs)) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +17,14 @@ namespace duckduckgoose::supervise {
 
 /// What to do when the command exits on its own (--on-exit).
 enum class OnExit : std::uint8_t { restart, handover, stop };
+
+/// A warning about a risky setting, as a sentence that says what to change.
+struct SettingWarning {
+  /// The wording for this machine's log. It can quote a command, and therefore a password.
+  std::string private_text;
+  /// The wording for `status --all`, which anyone who can reach the node is allowed to read.
+  std::string public_text;
+};
 
 /// The programs that run while this machine holds the lease, and their timeouts (docs/services.md).
 struct WorkloadSettings {
@@ -39,11 +46,8 @@ struct WorkloadSettings {
   /// How long the next machine waits after a lease expires without a confirmed stop
   /// (docs/protocol.md, rule N10). The programs get this much extra time to stop.
   Duration takeover_delay{0};
-  /// Warnings about risky settings, each a sentence that says what to change. They are logged at
-  /// startup and shown as notes in `status --all`.
-  std::vector<std::string> warnings{};
-  /// The warnings that can quote a command, and therefore a password, each with its setting.
-  std::map<std::string, std::string> private_warnings{};
+  /// These warnings are logged at startup and shown as notes in `status --all`.
+  std::vector<SettingWarning> warnings{};
   /// The systemd unit that the command starts and monitors, such as "nginx.service". Empty: none.
   std::string unit{};
   bool uses_store = false;  ///< The lease is a record in an external store.
@@ -84,17 +88,26 @@ struct WorkloadSettings {
     if (takeover_delay == Duration{0}) return stop_timeout;
     return std::max(stop_timeout + hook_reserve(), grace_for(promise) + safe_takeover_delay());
   }
-  void warn_of_command(const std::string& setting, const std::string& problem) {
-    private_warnings[warnings.emplace_back(setting + ": " + problem)] = setting;
+  /// Adds a warning that contains nothing confidential.
+  void warn(const std::string& text) {
+    warnings.push_back({.private_text = text, .public_text = text});
   }
-  /// The warnings in a form that anyone who can reach the node is allowed to read.
+  /// Adds a warning about the command in `setting`. `problem` is not published.
+  void warn_of_command(const std::string& setting, const std::string& problem) {
+    warnings.push_back(
+        {.private_text = setting + ": " + problem,
+         .public_text = setting + ": the shell cannot run it as written; see that machine's log"});
+  }
+  /// The private wording of each warning.
+  [[nodiscard]] std::vector<std::string> private_warnings() const {
+    std::vector<std::string> all(warnings.size());
+    std::ranges::transform(warnings, all.begin(), &SettingWarning::private_text);
+    return all;
+  }
+  /// The public wording of each warning.
   [[nodiscard]] std::vector<std::string> notes() const {
-    std::vector<std::string> all = warnings;
-    for (std::string& it : all) {
-      const auto setting = private_warnings.find(it);
-      if (setting == private_warnings.end()) continue;
-      it = setting->second + ": the shell cannot run it as written; see that machine's log";
-    }
+    std::vector<std::string> all(warnings.size());
+    std::ranges::transform(warnings, all.begin(), &SettingWarning::public_text);
     return all;
   }
   /// The virtual IPs, without prefixes or interfaces.
