@@ -278,6 +278,7 @@ std::expected<NodeMessage, WireError> decode_node_message(std::string_view text)
 std::string encode_line(const names::RunnerHello& it) { return runner_line(it); }
 std::string encode_line(const names::RunnerRequest& it) { return runner_line(it); }
 std::string encode_line(names::Report it) {
+  if (std::string whole = runner_line(it); whole.size() <= line_bytes_max) return whole;
   constexpr std::size_t trouble_bytes_kept = 300;
   const auto is_too_long = [&it] { return runner_line(it).size() > line_bytes_max; };
   for (std::size_t count = it.notes.size(); count > 0 && is_too_long(); --count) {
