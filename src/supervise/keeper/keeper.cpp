@@ -28,8 +28,8 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  const auto timeout = last->is_runner ? runner_hang_timeout : leader_hang_timeout;
-  return "; the timeout for a response is only " + to_text(timeout(last->promise)) +
+  const Duration timeout = hang_timeout(last->promise, last->is_runner);
+  return "; the timeout for a response is only " + to_text(timeout) +
          "; to allow more time, increase the election timeout (currently " +
          to_text(last->promise) + ") with `duckduckgoose set promise`";
 }

@@ -132,7 +132,7 @@ void KeeperCore::end_work(Instant limit) {
 std::optional<Instant> KeeperCore::node_hang_deadline() const {
   if (!silence_ || node_killed_ || node_ended_) return {};
   const bool has_long_timeout = is_saving_ || !lease_end_ || voter_count_ == 0;
-  const Duration usual = (runner_due_at_ ? runner_hang_timeout : leader_hang_timeout)(promise_);
+  const Duration usual = hang_timeout(promise_, runner_due_at_.has_value());
   const Duration timeout = has_long_timeout ? follower_hang_timeout : usual;
   const Instant last = silence_->timeout_at(timeout);
   return is_saving_ && lease_end_ ? std::max(last, *lease_end_) : last;

@@ -133,6 +133,10 @@ inline constexpr Duration duck_beat_interval = std::chrono::seconds{2};
 [[nodiscard]] constexpr Duration runner_hang_timeout(Duration promise) {
   return 2 * leader_hang_timeout(promise);
 }
+/// The timeout for a process that holds a lease, which is either a runner or the goose.
+[[nodiscard]] constexpr Duration hang_timeout(Duration promise, bool is_runner) {
+  return is_runner ? runner_hang_timeout(promise) : leader_hang_timeout(promise);
+}
 /// The keeper kills a duck that has been silent for this long, as measured by Silence. The timeout
 /// is long because a silent duck does no harm. It also applies to a node that is saving: if the
 /// save outlasts the lease, only the tenure is lost, and there is no need to kill the node.
