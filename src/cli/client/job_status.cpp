@@ -46,6 +46,7 @@ std::string describe_job_problem(const wire::JobStatus& job) {
 }
 
 std::vector<std::string> describe_job_doubts(const wire::JobStatus& job) {
+  if (!job.is_in_doubt()) return {};
   const auto run =
       fmt::format("job {}, invoked {} ago, might be incomplete on {}: ", job.name,
                   duration_text(job.invoked_ms), job.address.value_or("another machine"));

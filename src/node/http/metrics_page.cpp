@@ -209,7 +209,7 @@ void show_jobs(wire::MetricsWriter& out, const StatusInputs& inputs) {
   each("duckduckgoose_job_in_doubt",
        "1 if the job's latest run might be incomplete, because its background processes were "
        "killed or its service went down.",
-       [](auto& it) { return !it.killed.empty() || it.service_down ? 1U : 0U; });
+       [](auto& it) { return it.is_in_doubt() ? 1U : 0U; });
   out.gauge("duckduckgoose_job_state",
             "Always 1; the labels give the latest run's state and node.");
   for (const auto& it : jobs) {
