@@ -106,8 +106,8 @@ void note_untested_pairs(const ProbeResults& results, Findings& found);
 
 /// Finds a systemd unit or a virtual IP that two active services are using.
 void find_resource_conflicts(const Evidence& it, Findings& found);
-/// True if the service is part of such a conflict.
-[[nodiscard]] bool has_resource_conflict(const Evidence& it, const std::string& name);
+/// The names of the services that are part of such a conflict.
+[[nodiscard]] std::set<std::string> services_in_conflict(const Evidence& it);
 /// Finds services that have no active machine.
 void find_unheld_services(const Evidence& it, Findings& found);
 /// Finds services that are not running on their active machine, and runners that have failed.

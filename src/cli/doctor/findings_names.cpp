@@ -183,13 +183,14 @@ void find_unhealthy_services(const Evidence& it, Findings& found) {
 /// Skips single-node clusters, which have no machine to fail over to.
 void find_services_without_spare(const Evidence& it, Findings& found) {
   if (it.members.size() < 2) return;
+  const std::set<std::string> in_conflict = services_in_conflict(it);
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
   for (const wire::ServiceStatus& name : it.results.services) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
     if (name.disabled || is_spare_optional(it, name.name)) continue;
     if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
-    if (has_resource_conflict(it, name.name)) continue;  // it might be the one to stop
+    if (in_conflict.contains(name.name)) continue;  // it might be the one to stop
     const std::string machine = address_or_id(*name.goose);
     names[{machine, cordoned}].push_back(name.name);
   }

@@ -182,11 +182,14 @@ void find_resource_conflicts(const Evidence& it, Findings& found) {
   }
 }
 
-bool has_resource_conflict(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(overlaps_in(it.members), [&](const Overlap& overlap) {
-    return overlap.is_in_use_twice() &&
-           (overlap.first.second->name == name || overlap.second.second->name == name);
-  });
+std::set<std::string> services_in_conflict(const Evidence& it) {
+  std::set<std::string> services;
+  for (const Overlap& overlap : overlaps_in(it.members)) {
+    if (!overlap.is_in_use_twice()) continue;
+    services.insert(overlap.first.second->name);
+    services.insert(overlap.second.second->name);
+  }
+  return services;
 }
 
 void find_broken_services(const Evidence& it, Findings& found) {
