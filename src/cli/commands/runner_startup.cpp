@@ -65,8 +65,10 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
   return paths;
 }
 
-/// The settings that are compared across machines. A service that only holds its name runs no
-/// programs, so their settings are omitted.
+/// The settings that are compared across machines. For a service that only holds its name, the
+/// fingerprints must stay equal to those of version 0.4.0, which used only the settings below.
+/// Otherwise, identical service files would appear to differ during a rolling upgrade. DUCK_GRACE
+/// is therefore not compared for such a service, although it takes effect.
 config::ParsedWorkload compared_settings(const ServiceConfig& config) {
   if (config.has_workload) return config.workload;
   config::ParsedWorkload workload;
