@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <utility>
 
 #include "cluster/job_checker.hpp"
 #include "fake/http.hpp"
@@ -19,6 +20,17 @@ using std::chrono::seconds;
 constexpr Duration short_run = milliseconds{100};
 constexpr Duration settling_time = seconds{30};
 const std::string drill_invariant = "rules for jobs";
+
+/// The ways in which a job can lose its service.
+enum class ServiceFault {
+  runner_killed,
+  power_cut,
+  machine_frozen,
+  runner_stopped,
+  /// The job's command then fails, because its service has stopped.
+  runner_stopped_and_job_fails,
+};
+constexpr std::size_t service_fault_count = 5;
 
 bool is_listed(SimCluster& cluster, std::size_t place, const char* text = "backup") {
   std::optional<bool> has_job;
@@ -186,18 +198,20 @@ void JobChecker::drill_leftovers(std::size_t a, std::size_t b) {
          "the result must be saved without waiting for its notes");
 }
 
-/// In the last case, the command fails because its service has stopped.
 void JobChecker::take_service_away(std::size_t place, SimCluster::Runner& service) {
-  const std::size_t fault = prng_.below(5);
-  cluster_.tell("fault of the service: " + std::to_string(fault));
+  const auto fault = static_cast<ServiceFault>(prng_.below(service_fault_count));
+  cluster_.tell("fault of the service: " + std::to_string(std::to_underlying(fault)));
   // Without the machine of its only voter, a cluster cannot move the service.
   const wire::Status status = cluster_.status(place);
   const bool is_only_voter = status.voters == 1U && status.role != wire::NodeRole::observer;
-  if (fault == 0 || (fault <= 2 && is_only_voter)) return service.kill();
-  if (fault == 1) return cluster_.cut_power(place);
-  if (fault == 2) return cluster_.freeze(place);
+  const bool hits_machine =
+      fault == ServiceFault::power_cut || fault == ServiceFault::machine_frozen;
+  if (fault == ServiceFault::runner_killed || (hits_machine && is_only_voter))
+    return service.kill();
+  if (fault == ServiceFault::power_cut) return cluster_.cut_power(place);
+  if (fault == ServiceFault::machine_frozen) return cluster_.freeze(place);
   service.keeper->take_signal(SIGTERM);
-  if (fault == 3) return;
+  if (fault == ServiceFault::runner_stopped) return;
   cluster_.run_for(milliseconds{30});
   cluster_.world.programs.signal(attempts_.back().process, SIGKILL);
 }
