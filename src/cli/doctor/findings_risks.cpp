@@ -141,12 +141,17 @@ void find_short_lease(const Evidence& it, Findings& found) {
   const Duration longer = std::min(2 * promise, longest_promise(it));
   const std::string command =
       "duckduckgoose set promise " + std::to_string(longer / std::chrono::milliseconds{1}) + "ms";
+  const bool can_increase = longer > promise;
+  const std::string current = duration_text(*status.promise_ms);
+  const std::string advice =
+      can_increase
+          ? "increase the election timeout (currently " + current + ")"
+          : "the election timeout (" + current +
+                ") cannot be increased, so find out what stalled the voters or the network";
   found.add("short_lease", it.goose->name,
             "nearly lost its lease in the last hour: it renewed the lease only " +
-                duration_text(*status.lease_slack_ms) +
-                " before expiry; increase the election timeout (currently " +
-                duration_text(*status.promise_ms) + ")",
-            longer > promise ? Remedy{command} : Remedy{});
+                duration_text(*status.lease_slack_ms) + " before expiry; " + advice,
+            can_increase ? Remedy{command} : Remedy{});
 }
 
 void find_fatal_host(const Evidence& it, Findings& found) {
