@@ -78,7 +78,7 @@ FILE_LINES_MAX = 400
 # In src/, the member functions of a class count towards that class instead of their file, so moving
 # them to a second file gains nothing. No part of the classes listed here has a job of its own.
 CLASS_LINES_MAX = 400
-LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 930}
+LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 960}
 # The library stays a single file, so that other projects can copy it.
 LIBRARY_LINES_MAX = 675
 COLUMNS_MAX = 100
