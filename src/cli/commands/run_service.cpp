@@ -1,9 +1,7 @@
 #include "cli/commands/commands.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <functional>
-#include <iterator>
 #include <utility>
 
 #include "cli/client/installed_node.hpp"
