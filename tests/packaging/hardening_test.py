@@ -1,8 +1,11 @@
 """Uses readelf(1) to check that the released binaries and library are hardened.
 
+Also checks that the only executable files in the package are programs.
+
 usage: hardening_test.py STATIC-PROGRAM FOLDER-OF-THE-PACKAGES
 """
 
+import os
 import pathlib
 import re
 import subprocess
@@ -17,11 +20,11 @@ def readelf(path):
 
 
 class Hardening(unittest.TestCase):
-    def unpacked(self, package, file):
+    def unpacked(self, package):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         package, = PACKAGES.rglob(package)
         subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
-        return next(folder.glob(file))
+        return folder
 
     def check(self, path):
         found = readelf(path)
@@ -42,7 +45,7 @@ class Hardening(unittest.TestCase):
                         "expected a build with _GLIBCXX_ASSERTIONS")
 
     def test_packaged_binary_is_hardened_and_loads_only_libc_and_openssl(self):
-        program = self.unpacked("duckduckgoose_*.deb", "usr/bin/duckduckgoose")
+        program = self.unpacked("duckduckgoose_*.deb") / "usr/bin/duckduckgoose"
         self.check_program(program)
         needed = re.findall(r"Shared library: \[lib(\w+)", readelf(program))
         self.assertEqual(sorted(needed), ["c", "crypto", "ssl"],
@@ -52,7 +55,15 @@ class Hardening(unittest.TestCase):
         self.check_program(STATIC)
 
     def test_packaged_library_is_hardened(self):
-        self.check(self.unpacked("libduckduckgoose0_*.deb", "usr/lib/*/libduckduckgoose.so.0"))
+        unpacked = self.unpacked("libduckduckgoose0_*.deb")
+        self.check(next(unpacked.glob("usr/lib/*/libduckduckgoose.so.0")))
+
+    def test_only_programs_are_executable(self):
+        unpacked = self.unpacked("duckduckgoose_*.deb")
+        executable = [it for it in unpacked.rglob("*") if it.is_file() and os.access(it, os.X_OK)]
+        self.assertIn(unpacked / "usr/bin/duckduckgoose", executable)
+        self.assertEqual([it.name for it in executable
+                          if not it.read_bytes().startswith((b"#!", b"\x7fELF"))], [])
 
 
 if __name__ == "__main__":

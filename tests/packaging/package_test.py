@@ -46,14 +46,6 @@ class Package(harness.ClusterTest):
         files = {it for it in self.root.rglob("*") if "duckduckgoose" in it.name}
         self.assertEqual(files - files_before, set())
 
-    def test_only_programs_are_executable(self):
-        unpacked = pathlib.Path(self.folder, "unpacked")
-        output_of("dpkg-deb", "--extract", PACKAGE, unpacked)
-        executable = [it for it in unpacked.rglob("*") if it.is_file() and os.access(it, os.X_OK)]
-        self.assertIn(unpacked / "usr/bin/duckduckgoose", executable)
-        self.assertEqual([it.name for it in executable
-                          if not it.read_bytes().startswith((b"#!", b"\x7fELF"))], [])
-
 
 if __name__ == "__main__":
     PACKAGE, = pathlib.Path(harness.path_argument(2)).glob("*.deb")
