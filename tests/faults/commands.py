@@ -97,7 +97,7 @@ class Commands(Observer):
             return int(words[3])
         for word in processes.words_of(f"/proc/{pid}/environ"):
             name, _, value = word.partition("=")
-            if name in ("DUCK_TOKEN", "ETCD_LOCK_REV"):
+            if name == "DUCK_TOKEN":
                 return int(value)
         return None
 

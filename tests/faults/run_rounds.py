@@ -5,20 +5,14 @@ usage: run_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--contain LEVEL] [-
 
 Each round kills, freezes or hands over a node while the goose runs a command.
 
-PROGRAM is duckduckgoose, or etcdctl for comparison. With etcdctl, the faults hit three clients that
-compete for one lock. The output ends with a table. The exit code is 1 if a documented
-guarantee was violated.
+The output ends with a table. The exit code is 1 if a documented guarantee was violated.
 """
 
-import os
-
-from tests.faults import apart_runs, commands, locks, runs, stores
+from tests.faults import apart_runs, commands, runs, stores
 from tests.support import driver, faults, namespaces
 
 
 def system_of(options):
-    if os.path.basename(options.program) == "etcdctl":
-        return locks.Locks
     if options.store:
         return stores.StoreRuns
     return apart_runs.ApartRuns if options.apart else runs.Runs
@@ -49,7 +43,7 @@ class RunRounds(driver.Rounds):
     def check(self, fault):
         leaks, overlaps = self.commands.kill_leaks(), self.violations()
         is_claimed = self.system.is_claimed(fault, self.behaviour)
-        label = f"{fault} (not claimed)" if is_claimed is False else fault
+        label = fault if is_claimed else f"{fault} (not claimed)"
         self.record(label, bool(overlaps), bool(leaks))
         return overlaps + leaks if is_claimed else []
 

@@ -8,9 +8,9 @@
 ///
 ///     TOKEN OWNER PID start|beat|term BOOTTIME-NS WORD
 ///
-/// The token and owner come from the environment that `duckduckgoose run` or `etcdctl lock` sets,
-/// or from the arguments, which is how a process that clears its environment passes them on. All
-/// processes exit when LOG is removed, so that a killed test leaves nothing behind.
+/// The token and owner come from the environment that `duckduckgoose run` sets, or from the
+/// arguments, which is how a process that clears its environment passes them on. All processes exit
+/// when LOG is removed, so that a killed test leaves nothing behind.
 
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -163,9 +163,8 @@ constexpr std::array<std::pair<std::string_view, void (*)(const Worker&)>, 12> b
     {"job", do_a_job},
 }};
 
-std::string variable(const char* name, const char* or_else) {
+std::string variable(const char* name) {
   const char* value = std::getenv(name);
-  if (value == nullptr) value = std::getenv(or_else);
   return value == nullptr ? "0" : value;
 }
 
@@ -184,8 +183,8 @@ int main(int count, char** words) {
     me.word = "executed";
     live(me);
   }
-  me.token = variable("DUCK_TOKEN", "ETCD_LOCK_REV");
-  me.owner = variable("DUCK_ID", "ETCD_LOCK_KEY");
+  me.token = variable("DUCK_TOKEN");
+  me.owner = variable("DUCK_ID");
   std::ifstream(me.behaviour) >> me.word;
   for (const auto& [word, behave] : behaviours) {
     if (word != me.word) continue;
