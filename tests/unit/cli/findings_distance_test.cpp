@@ -73,6 +73,16 @@ TEST(ShortLease, gets_no_election_timeout_that_the_cluster_would_refuse) {
   EXPECT_THAT(commands_in(results), ElementsAre(""));
 }
 
+TEST(ShortLease, advises_finding_the_stall_if_the_election_timeout_is_at_its_maximum) {
+  ProbeResults results = test::three_nodes();
+  wire::Status& goose = *results.nodes[1].status;
+  goose.lease_slack_ms = 500;
+  goose.promise_ms = 60'000;
+  EXPECT_THAT(
+      diagnose(results).at(0).what,
+      testing::EndsWith("cannot be increased, so find out what stalled the voters or the network"));
+}
+
 TEST(SlowVoter, is_not_to_be_restarted_if_the_network_made_the_request_time_out) {
   ProbeResults results = test::three_nodes();
   results.nodes[1].diagnostics.round_trips = {{c, 400ms}};

@@ -413,16 +413,6 @@ TEST(Findings, list_a_second_goose_in_another_cluster_first) {
             "duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
 }
 
-TEST(Findings, advise_finding_the_stall_if_the_promise_cannot_be_increased) {
-  ProbeResults results = test::three_nodes();
-  for (ProbedNode& it : results.nodes)
-    it.status->promise_ms = static_cast<std::uint64_t>(promise_max / 1ms);
-  results.nodes[1].status->lease_slack_ms = 299;
-  EXPECT_THAT(texts_in(results),
-              ElementsAre(testing::EndsWith(
-                  "cannot be increased, so find out what stalled the voters or the network")));
-}
-
 // The goose lost its lease because of a brief network partition.
 TEST(Findings, do_not_suggest_a_longer_promise_after_a_lost_lease) {
   ProbeResults results = test::three_nodes();
