@@ -16,7 +16,8 @@ namespace {
 /// adding a member breaks the build until this file is updated.
 class Fingerprint {
  public:
-  Fingerprint(const Renaming& names, Instant now) : names_(names), now_(now) {}
+  Fingerprint(const Renaming& names, Instant now, ElectionTimers timers)
+      : names_(names), now_(now), timers_(timers) {}
 
   template <class... Parts>
   std::uint64_t of(const Parts&... parts) {
@@ -62,7 +63,7 @@ class Fingerprint {
   template <class Items, class OfItem>
   void see_all(const Items& items, OfItem of_item) {
     std::uint64_t sum = 0;
-    for (const auto& item : items) sum += of_item(Fingerprint{names_, now_}, item);
+    for (const auto& item : items) sum += of_item(Fingerprint{names_, now_, timers_}, item);
     see(sum);
   }
   template <class Item>
@@ -165,22 +166,30 @@ class Fingerprint {
   void see(const Rival& it) {
     const auto& [id, asked, since, heard_at, was_granted] = it;
     of(id, asked, was_granted);
+    if (timers_ == ElectionTimers::omitted) return;
+    see_past(since);
+    see_past(heard_at);
   }
 
   // Roles.
   void see(const Follower& it) {
     const auto& [leader, heard, campaign_at, cause] = it;
     see(leader);
-    if (leader) see_wait(campaign_at);  // without a leader, a search tick ends this wait
+    // Without a leader, a search tick ends this wait.
+    if (leader || timers_ == ElectionTimers::included) see_wait(campaign_at);
   }
   void see(const PreCandidate& it) {
     const auto& [round, asked, retry_at, stale_at, hurries, cause, granted] = it;
     of(round, asked, stale_at, granted);
+    if (timers_ == ElectionTimers::omitted) return;
+    see_wait(retry_at);
+    see(hurries);
   }
   void see(const Candidate& it) {
     const auto& [round, retry_at, give_up_at, cause, granted, refused] = it;
     of(round, granted, refused);
     see_wait(give_up_at);
+    if (timers_ == ElectionTimers::included) see_wait(retry_at);
   }
   void see(const Leader::Progress& it) {
     const auto& [id, heard, acknowledged, aside_until] = it;
@@ -206,18 +215,21 @@ class Fingerprint {
 
   const Renaming& names_;
   Instant now_;
+  ElectionTimers timers_;
   std::uint64_t hash_ = 0;
 };
 
 }  // namespace
 
-std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names) {
-  return std::apply([&](const auto&... parts) { return Fingerprint{names, now}.of(parts...); },
-                    core.state());
+std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names,
+                          ElectionTimers timers) {
+  return std::apply(
+      [&](const auto&... parts) { return Fingerprint{names, now, timers}.of(parts...); },
+      core.state());
 }
 
 std::uint64_t fingerprint(const Message& message, const Renaming& names) {
-  return Fingerprint{names, Instant{}}.of(message);
+  return Fingerprint{names, Instant{}, ElectionTimers::omitted}.of(message);
 }
 
 }  // namespace duckduckgoose::sim

@@ -27,9 +27,14 @@ inline constexpr Renaming own_names{0, 1, 2, 3, 4};
 /// Mixes the bits of a number, so that sums of different numbers are unlikely to collide.
 [[nodiscard]] inline std::uint64_t stirred(std::uint64_t number) { return Prng{number}.next(); }
 
-/// A hash that is equal for two cores that behave identically from `now` on. It ignores
-/// human-readable text, list order and differences in random waits below one time step.
-[[nodiscard]] std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names);
+/// Whether a fingerprint covers when a node without a leader campaigns or repeats its requests, and
+/// when it heard from its rivals. Omitting these timers merges cores that can behave differently.
+enum class ElectionTimers : std::uint8_t { omitted, included };
+
+/// A hash of the state that determines how a core behaves from `now` on. It ignores human-readable
+/// text, list order and differences in random waits below one time step.
+[[nodiscard]] std::uint64_t fingerprint(const Raft& core, Instant now, const Renaming& names,
+                                        ElectionTimers timers);
 
 /// A hash that is equal for two messages with the same effect.
 [[nodiscard]] std::uint64_t fingerprint(const Message& message, const Renaming& names);

@@ -195,8 +195,9 @@ NodeSteps::NodeIndex NodeSteps::keep(Node node) {
   return next;
 }
 
-std::uint64_t NodeSteps::print_of(const Node& node, const Renaming& names) {
-  std::uint64_t print = fingerprint(node.core, node.now, names);
+std::uint64_t NodeSteps::print_of(const Node& node, const Renaming& names) const {
+  const auto timers = world_.takes_shortcuts ? ElectionTimers::omitted : ElectionTimers::included;
+  std::uint64_t print = fingerprint(node.core, node.now, names, timers);
   const auto add = [&print](std::uint64_t number) { print = stirred(print ^ number); };
   add(static_cast<std::uint64_t>(node.now.time_since_epoch().count()));
   if (node.held_until > node.now) {

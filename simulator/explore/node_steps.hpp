@@ -89,7 +89,7 @@ class NodeSteps {
   void send(Node& node, Message message, std::size_t to, Step& step);
   static void check_vote(Node& node, const Message& message, Step& step);
   NodeIndex keep(Node node);
-  [[nodiscard]] static std::uint64_t print_of(const Node& node, const Renaming& names);
+  [[nodiscard]] std::uint64_t print_of(const Node& node, const Renaming& names) const;
 
   const SmallWorld& world_;
   Inboxes& inboxes_;

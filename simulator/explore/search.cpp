@@ -73,10 +73,11 @@ Search::Search(const SmallWorld& world, std::vector<Renaming> renamings)
 }
 
 /// The node permutations that leave the initial state unchanged. After a proof of death, the voter
-/// with the lowest id campaigns first, so worlds with such proofs have no symmetry.
+/// with the lowest id campaigns first, so worlds with such proofs have no symmetry. In other
+/// worlds, the symmetry is only approximate, because ids also decide which of two rivals yields.
 std::vector<Renaming> Search::symmetries_of(const SmallWorld& world) {
   std::vector<Renaming> found{own_names};
-  if (world.keepers_tell) return found;
+  if (world.keepers_tell || !world.takes_shortcuts) return found;
   std::vector<Renaming> all;
   Renaming names = own_names;
   const auto end = names.begin() + static_cast<std::ptrdiff_t>(world.nodes);
@@ -219,6 +220,7 @@ std::optional<Search::State> Search::after(const State& before, std::size_t plac
 /// so it is enough to try them in order of place. The start of a tenure is an exception, because
 /// the invariants compare the new tenure with earlier ones.
 bool Search::is_out_of_order(const State& state, std::size_t place) const {
+  if (!world_.takes_shortcuts) return false;
   if (place >= state.place || renamings_.size() > 1) return false;
   if (state.move.kind != Move::Kind::deliver && state.move.kind != Move::Kind::tick) return false;
   const State& before = states_[state.parent];

@@ -43,6 +43,10 @@ struct SmallWorld {
   std::vector<Edit> edits{};
   bool keepers_tell = false;  ///< The keeper of a killed process proves its death.
   bool doubles = false;       ///< A message can be delivered any number of times.
+  /// The search merges states that differ only in their election timers or by a permutation of the
+  /// nodes, and tries independent moves in only one order. It then gets much further, but can miss
+  /// states (docs/testing.md).
+  bool takes_shortcuts = true;
 };
 
 /// The worlds of `duckduckgoose-sim search`.

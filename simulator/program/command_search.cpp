@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdio>
 #include <type_traits>
+#include <vector>
 
 #include "core/names.hpp"
 #include "explore/holder_search.hpp"
@@ -49,6 +50,8 @@ bool has_exercised_all_transitions() {
 
 /// With fewer states per world than this, a search does not reach all transitions.
 constexpr std::size_t states_for_all_transitions = 250'000;
+/// A search of fewer states per world skips the worlds without shortcuts, unless it names one.
+constexpr std::size_t states_for_no_shortcuts = 1'000'000;
 
 }  // namespace
 
@@ -63,7 +66,11 @@ int search(std::size_t states_max, const std::optional<std::string>& only) {
       all_held &= search_one<Search>(world, states_max);
     }
   };
-  search_each(small_worlds(), std::type_identity<Search>{});
+  std::vector<SmallWorld> core_worlds = small_worlds();
+  if (!only && states_max < states_for_no_shortcuts) {
+    std::erase_if(core_worlds, [](const SmallWorld& it) { return !it.takes_shortcuts; });
+  }
+  search_each(core_worlds, std::type_identity<Search>{});
   search_each(holder_worlds(), std::type_identity<HolderSearch>{});
   search_each(voter_worlds(), std::type_identity<VoterSearch>{});
   search_each(turn_worlds(), std::type_identity<TurnSearch>{});

@@ -40,6 +40,10 @@ TEST(Search, treats_nodes_as_symmetric_unless_their_states_differ) {
   EXPECT_EQ(Search({.nodes = 3, .voters = 3, .prelude = "1 *"}).exchanges(), 2);
 }
 
+TEST(Search, does_not_swap_nodes_in_a_world_without_shortcuts) {
+  EXPECT_EQ(Search({.nodes = 3, .voters = 3, .takes_shortcuts = false}).exchanges(), 1);
+}
+
 TEST(Search, terminates_after_exploring_all_states_within_the_limits) {
   const SmallWorld world{.nodes = 2, .voters = 2, .limits = {.time = 1, .elections = 1}};
   Search search{world};
