@@ -31,7 +31,7 @@ constexpr auto foreign_commands = std::to_array<ForeignCommand>({
     {"restart reload",
      "use `systemctl restart duckduckgoose` to restart the node, or `systemctl restart "
      "duckduckgoose@NAME` to restart the local runner of the service NAME; if the service is "
-     "active on this machine and has a spare, restarting its runner moves it there"},
+     "active on this machine and has a spare, it then moves to the spare"},
     {"join add register follow invite",
      "`duckduckgoose --join HOST:PORT` starts a node and joins it to a cluster"},
     {"list ls node nodes member peers list-peers hosts machines",

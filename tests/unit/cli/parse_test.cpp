@@ -97,7 +97,7 @@ TEST_P(WrongUse, is_rejected_with_exit_code_2_and_a_one_line_hint) {
 INSTANTIATE_TEST_SUITE_P(
     Parse, WrongUse,
     testing::Values(Wrong{{"stauts"}, "did you mean \"status\"?"},
-                    Wrong{{"restart"}, "has a spare, restarting its runner moves it there"},
+                    Wrong{{"restart"}, "has a spare, it then moves to the spare"},
                     Wrong{{"frobnicate"}, "see `duckduckgoose --help`"},
                     Wrong{{""}, "unknown command"}, Wrong{{"--prot", "1"}, "did you mean --port?"},
                     Wrong{{"status", "--port", "1"}, "`duckduckgoose status` has no option"},
