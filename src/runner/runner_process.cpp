@@ -449,6 +449,7 @@ void RunnerProcess::report_state() {
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
   lease_source_->report(report);
   run_change_hook();
+  // While the on-duck hook is still due, the record of its previous run stays.
   if (settings_.record_hook_result &&
       (report.on_duck_failure || driver_->supervisor().is_clean())) {
     warn_if_failed(settings_.record_hook_result(report.on_duck_failure.has_value()));

@@ -76,6 +76,7 @@ void VipRelease::continue_reset(Instant now) {
 
 bool VipRelease::finish() {
   reset_.reset();
+  step_ = Step::closed;
   pending_.clear();
   const AddressCache cache;
   return std::ranges::all_of(addresses_, [&](const auto& it) { return remove_address(it, cache); });

@@ -140,12 +140,13 @@ bool VipHolder::awaits_links(const Beat& beat, Instant now) {
 
 std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now) {
   const Duration left = beat.lease_end ? *beat.lease_end - now : Duration{0};
-  const auto renewal = renewals_.take_due(now, left, beat.promise, !held_since_);
+  const bool is_first = !held_since_;
+  const auto renewal = renewals_.take_due(now, left, beat.promise, is_first);
   if (!renewal || is_forbidden()) return {};
   if (renewal->is_last) std::ranges::fill(renew_at_, now);
   // Adding an address that is still being released would renew its lifetime, but this machine would
   // not receive its traffic. It must be removed first.
-  if (!held_since_ && !vip_release_.finish()) {
+  if (is_first && !vip_release_.finish()) {
     return std::unexpected(
         "cannot add the virtual IP: it must first be removed from the interface, and that failed");
   }
@@ -156,11 +157,11 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     static_cast<void>(release());
     return guarded;
   }
-  if (now >= renew_at_.back()) watch_links(now);
+  if (now >= renew_at_.back()) watch_links(now);  // once per round of staggered renewals
   if (auto kept = renew_lifetimes(now, left, cache); !kept) return kept;
   // Neighbours whose requests went unanswered would ask again only after a second.
-  if (!held_since_ || renewal->was_overdue) announcements_.restart(now);
-  if (!held_since_) {
+  if (is_first || renewal->was_overdue) announcements_.restart(now);
+  if (is_first) {
     held_since_ = now;
     probe_at_ = now + first_probe_delay;
   }
