@@ -13,6 +13,10 @@
 /// Helpers shared by the commands that change the cluster.
 namespace duckduckgoose::cli {
 
+/// How long `handover` and `cordon` wait for a spare whose readiness check is failing, in case the
+/// operator has just repaired it. This is the default interval of a check plus its default timeout.
+inline constexpr Duration readiness_wait = std::chrono::seconds{4};
+
 /// Prints the node's response to a change request, and returns the exit code. `consequence` is an
 /// extra line to print if the change has taken effect.
 [[nodiscard]] Expected<int> print_change_result(const ParsedCommand& call, const TargetNode& node,

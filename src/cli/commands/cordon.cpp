@@ -245,6 +245,7 @@ struct Obstacle {
   std::string cause;
   /// True if a machine can take over, but the goose does not know that yet.
   bool is_transient = false;
+  bool is_unready = false;  ///< The machine's readiness check has not passed.
 };
 
 /// Why the service has not moved to this member. None: the member has no runner for the service.
@@ -259,7 +260,8 @@ std::optional<Obstacle> obstacle_to_service(const OtherMember& member, const std
   const std::string why = has_state && !runner->why.empty() ? " (" + runner->why + ")" : "";
   const names::ServiceState state = has_state ? runner->state : unknown;
   return Obstacle{name, address + " is not taking over" + why,
-                  state == waiting || state == running || is_down(state)};
+                  state == waiting || state == running || is_down(state),
+                  has_state && runner->unready};
 }
 
 /// True if the member is configured for any part of `work`.
@@ -312,11 +314,13 @@ Expected<std::vector<Obstacle>> find_obstacles(const Values& values, TargetNode 
 Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const TargetNode& target,
                                             NodeId node, const std::vector<Held>& held,
                                             Clock::time_point end) {
+  const Clock::time_point ready_by = Clock::now() + readiness_wait;
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
     const auto names = await_names(call, target, node, end);
     if (!names) return std::unexpected(names.error());
     auto obstacles = find_obstacles(call.values, target, node, stranded(*names, held, node));
     const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, [&](const Obstacle& it) {
+      if (it.is_unready && Clock::now() < ready_by) return true;
       const auto service = std::ranges::find(*names, it.what, &wire::ServiceStatus::name);
       return it.is_transient && (service == names->end() || !lacks_spare_with_link(*service));
     });

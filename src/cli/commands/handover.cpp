@@ -59,6 +59,25 @@ void warn_if_link_is_down(TargetNode node, const std::string& name, const std::s
       wire::format_duration(names::link_settle_time) + ", " + name + " will move to another spare");
 }
 
+/// Waits briefly if only a failing readiness check stands in the way. `to` is the ID of the
+/// requested machine, if any.
+void await_readiness(TargetNode node, const std::string& name,
+                     const std::optional<std::string>& to) {
+  const Clock::time_point end = Clock::now() + std::min(readiness_wait, node.timeout / 2);
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto is_wanted = [&to](const auto& it) { return !to || wire::to_text(it.id) == *to; };
+  // The goose can learn of a machine's new state just before that machine asks for the service.
+  const auto might_become_spare = [&](const wire::MachineState& it) {
+    return is_wanted(it) && (it.unready || it.state == names::ServiceState::waiting);
+  };
+  for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
+    const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
+    const auto service = std::ranges::find(names, name, &wire::ServiceStatus::name);
+    if (service == names.end() || std::ranges::any_of(service->waiting, is_wanted)) return;
+    if (std::ranges::none_of(service->machines, might_become_spare)) return;
+  }
+}
+
 /// Sends the request. If it is accepted but not yet complete, polls until the token increases.
 Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode node,
                                                const wire::NameStatus& before,
@@ -163,6 +182,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
     return print_change_result(call, *by_operator, response);
   };
   if (!before) return show(std::unexpected(before.error()));
+  if (*name) await_readiness(*by_operator, **name, request.to);
   if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);
   return hand_over(call.values, *by_operator, before->status, request, show);
 }

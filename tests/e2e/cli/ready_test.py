@@ -48,6 +48,21 @@ class Ready(ServiceTest):
         self.assertEqual(self.holder(), self.c.address)
         self.until_machines("running", "aside", "aside")
 
+    def test_handover_and_cordon_wait_for_the_next_check_of_a_repaired_spare(self):
+        options = "--ready", f"test -e {self.switch}", "--health-interval", "500ms"
+        self.switch.touch()
+        self.run_at(self.b.port, *options)
+        self.started()
+        self.run_at(self.c.port, *options)
+        for command in ("handover", "--name", self.name), ("cordon",):
+            self.until_machines("running", "waiting")
+            self.switch.unlink()
+            self.until_machines("running", "aside")
+            self.switch.touch()
+            code, _, error = self.c.command(*command)
+            self.assertEqual(code, 0, error)
+        self.started(3)
+
     def test_a_runner_that_starts_before_its_node_does_not_count_as_ready(self):
         self.b.kill()
         runner = self.run_ready(self.b)
