@@ -205,7 +205,8 @@ names::Report report_of(const RunnerFacts& facts) {
                    facts.driver.supervisor().is_clean();
   const auto* const stayed = facts.driver.supervisor().stand_aside().recent_retry(now);
   report.stranded = report.state == names::ServiceState::failing && stayed != nullptr &&
-                    stayed->cause == supervise::GiveUpCause::unhealthy;
+                    stayed->cause == supervise::GiveUpCause::unhealthy &&
+                    !facts.driver.supervisor().service().is_restarting(now);
   // The supervisor starts a warm command only after the processes of the earlier run are dead.
   report.reaped = facts.driver.supervisor().is_warm() &&
                   facts.driver.supervisor().service().counts().starts > 0;

@@ -85,10 +85,9 @@ Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& na
 /// has not started the program, so restarting the runner would not help.
 std::string restart_advice(const wire::RunnerStatus& runner) {
   if (!runner.stranded) return {};
-  std::string text = "; no spare can take over, and it is not restarted";
-  if (std::ranges::count(runner.job, "kind=hold") > 0) return text;
-  return text + "; if it has hung, restart its runner (`systemctl restart duckduckgoose@" +
-         runner.name + "`)";
+  const std::string text = "; no spare can take over, and it is not restarted; if it has hung, ";
+  if (std::ranges::count(runner.job, "kind=hold") > 0) return text + "restart its program";
+  return text + "restart its runner (`systemctl restart duckduckgoose@" + runner.name + "`)";
 }
 
 /// An older goose would reassign the service without waiting for the delay, and an older runner

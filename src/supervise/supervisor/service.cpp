@@ -214,6 +214,11 @@ std::string Service::crash_loop_text(Instant now) const {
   return bad_exits_ > 1 && !is_stable(now) ? last_exit_ : std::string{};
 }
 
+bool Service::is_restarting(Instant now) const {
+  const bool waits_for_restart = bad_exits_ > 0 && !is_command_running();
+  return waits_for_restart || !crash_loop_text(now).empty();
+}
+
 bool Service::keeps_crashing(Instant now) const {
   return short_runs_ > 1 && policy_.uptime(now) < std::min(2 * last_uptime_, long_run);
 }
@@ -226,8 +231,7 @@ bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
 
 Condition Service::condition(Instant now, const WorkloadSettings& workload) const {
   using enum names::ServiceState;
-  const bool waits_for_restart = bad_exits_ > 0 && !is_command_running();
-  if (waits_for_restart || !crash_loop_text(now).empty()) return {failing, last_exit_};
+  if (is_restarting(now)) return {failing, last_exit_};
   if (!has_addresses_) return {starting, "it is waiting for its virtual IP"};
   if (state_.is(State::start_hook)) return {starting, "its on-goose hook is running"};
   if (!state_.is(State::running)) return {starting};

@@ -119,6 +119,8 @@ class Service {
   /// A clause that describes how the command keeps exiting. Empty: it has not exited prematurely
   /// twice in a row, or has since become stable.
   [[nodiscard]] std::string crash_loop_text(Instant now) const;
+  /// True if the command is waiting for a restart after a failure, or keeps exiting.
+  [[nodiscard]] bool is_restarting(Instant now) const;
   /// True if the last two runs of the command each failed within 2 minutes, and the current run has
   /// lasted neither 2 minutes nor twice as long as the previous run. This also detects crashes that
   /// are too far apart for crash_loop_text().

@@ -32,7 +32,8 @@ class StandAside {
   static constexpr Duration demotion_time = std::chrono::minutes{10};
 
   void on_moved(Step& step, GiveUpCause cause);
-  void on_stayed(Step& step, GiveUpCause cause);
+  /// `is_restarting`: the command keeps exiting and being restarted, whatever the cause.
+  void on_stayed(Step& step, GiveUpCause cause, bool is_restarting);
   /// Forgets a remembered failure with this cause, because the cause has gone away.
   void forget(GiveUpCause cause);
   /// Call this when the work starts here again. Forgets a failure whose `stand_aside_time` has

@@ -275,7 +275,8 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
   } else if (state_.is(State::active)) {
     const bool has_recovered =
         answer.cause == GiveUpCause::unhealthy && service_.health().is_passing();
-    if (!has_recovered) stand_aside_.on_stayed(step, answer.cause);
+    if (!has_recovered)
+      stand_aside_.on_stayed(step, answer.cause, service_.is_restarting(step.in.now));
     service_.retry(step);
   }
 }

@@ -55,5 +55,16 @@ TEST(LastingFailure, of_the_health_check_does_not_restart_the_command_and_says_s
   EXPECT_FALSE(it.report.stranded);
 }
 
+TEST(LastingFailure, of_both_the_command_and_its_check_is_not_mistaken_for_a_hung_program) {
+  Machine it{[](auto& workload) { workload.programs.health_check = "check"; }};
+  it.behaviours["check"] = {.runs_for = 1ms, .exit_code = 1};
+  it.behaviours["command"] = {.runs_for = 5s, .exit_code = 1};
+  it.give(7);
+  it.run_for(15s);
+  it.log.clear();
+  EXPECT_FALSE(it.cluster.run_until([&] { return it.report.stranded; }, 3min));
+  EXPECT_FALSE(it.log.contains("not restarted")) << it.log;
+}
+
 }  // namespace
 }  // namespace duckduckgoose::runner::testing
