@@ -10,7 +10,8 @@ std::vector<StateChange> RepeatFilter::step(Instant now, const StateFacts& facts
   const auto settle_if_due = [&] {
     if (!wake_at_ || now < *wake_at_) return;
     if (reported_ != current_.state) report(current_);
-    series_ = {};
+    const bool is_still_broken = current_.state == "failed" || current_.state == "unready";
+    if (!is_still_broken) series_ = {};
     wake_at_.reset();
   };
   // A machine can stay unready for another reason than the one for which it became so.
@@ -20,24 +21,25 @@ std::vector<StateChange> RepeatFilter::step(Instant now, const StateFacts& facts
   }
   settle_if_due();
   for (const StateChange& change : changes) {
-    on_change(now, change);
+    on_change(now, facts, change);
     wake_at_ = change.state == "running" ? facts.stable_at : now + settle_time;
     settle_if_due();
   }
-  if (facts.is_exiting && withheld_stop_) report(*std::exchange(withheld_stop_, std::nullopt));
+  const bool has_left = current_.state != "running" && current_.state != "failed";
+  if (facts.is_exiting && has_left && reported_ == "failed") {
+    current_ = {"stopped", facts.stop_cause};
+    report(current_);
+  }
   return std::exchange(calls_, {});
 }
 
-void RepeatFilter::on_change(Instant now, const StateChange& change) {
+void RepeatFilter::on_change(Instant now, const StateFacts& facts, const StateChange& change) {
   const bool is_failure = change.state == "failed";
-  if (is_failure || change.state == "running") withheld_stop_.reset();
-  if (is_worth_reporting(now, change)) {
+  if (is_worth_reporting(now, facts, change)) {
     report(change);
     if (is_failure && series_.has_failed_round && is_known(change))
       series_.reminder_interval = std::min(2 * series_.reminder_interval, reminder_max);
     if (is_failure) series_.remind_at = now + series_.reminder_interval;
-  } else if (change.state == "stopped" && reported_ == "failed") {
-    withheld_stop_ = change;
   }
 
   const bool ends_round = change.state == "stopped" && current_.state == "failed";
@@ -52,24 +54,24 @@ void RepeatFilter::on_change(Instant now, const StateChange& change) {
   current_ = change;
 }
 
-bool RepeatFilter::is_worth_reporting(Instant now, const StateChange& change) const {
+bool RepeatFilter::is_worth_reporting(Instant now, const StateFacts& facts,
+                                      const StateChange& change) const {
   if (!series_.has_failed_round || reported_ == "running") return true;
   if (change.state == "running") return !series_.has_false_start;
   if (change.state == "ready") return reported_ == "unready";
-  if (change.state == "failed" && now >= series_.remind_at) return true;
-  // Only an `unready` that directly follows the stop belongs to the round.
-  if (change.state == "unready" && current_.state != "stopped") return true;
-  return !is_known(change);
+  if (change.state == "failed") return now >= series_.remind_at || !is_known(change);
+  // An `unready` is withheld only along with the stop that has caused it.
+  const bool is_stop_withheld = current_.state == "stopped" && reported_ != "stopped";
+  if (change.state == "unready" && !is_stop_withheld) return true;
+  // One failure can move the service under different names, such as a crash or a failed check.
+  return !facts.has_failed_over && !is_known(change);
 }
 
 bool RepeatFilter::is_known(const StateChange& change) const {
   return std::ranges::find(series_.known, change) != series_.known.end();
 }
 
-/// A hook always learns that the service has left before it hears of this machine as a spare.
 void RepeatFilter::report(const StateChange& change) {
-  const auto stop = std::exchange(withheld_stop_, std::nullopt);
-  if (stop && change.state != "stopped") calls_.push_back(*stop);
   calls_.push_back(change);
   reported_ = change.state;
 }

@@ -23,7 +23,7 @@ class RepeatFilter {
   [[nodiscard]] std::optional<Instant> wake_at() const { return wake_at_; }
 
  private:
-  /// A state that has lasted this long is reported, and ends the series of rounds.
+  /// A state that has lasted this long is reported.
   static constexpr Duration settle_time = std::chrono::minutes{5};
   /// The limits of the time between reminders. A reminder that is due waits for the next round, so
   /// the maximum leaves room for that within an hour.
@@ -31,7 +31,7 @@ class RepeatFilter {
   static constexpr Duration reminder_max = std::chrono::hours{1} - settle_time;
   static constexpr std::size_t known_max = 32;
 
-  /// What has happened since the service last worked here, or its state last settled.
+  /// What has happened since the service last worked here, or this machine last settled as a spare.
   struct Series {
     std::vector<StateChange> known{};  ///< The changes that failures have caused.
     bool has_failed_round = false;     ///< The service has left this machine after a failure.
@@ -40,18 +40,17 @@ class RepeatFilter {
     Duration reminder_interval = reminder_min;
   };
 
-  void on_change(Instant now, const StateChange& change);
-  [[nodiscard]] bool is_worth_reporting(Instant now, const StateChange& change) const;
+  void on_change(Instant now, const StateFacts& facts, const StateChange& change);
+  [[nodiscard]] bool is_worth_reporting(Instant now, const StateFacts& facts,
+                                        const StateChange& change) const;
   [[nodiscard]] bool is_known(const StateChange& change) const;
   void report(const StateChange& change);
 
   Series series_;
   StateChange current_{"ready", {}};     ///< The latest change, whether or not it was reported.
   std::string_view reported_ = "ready";  ///< The state in the latest call of the hook.
-  /// The `stopped` that follows the latest reported `failed`, if it has been withheld.
-  std::optional<StateChange> withheld_stop_;
-  std::optional<Instant> wake_at_;  ///< When `current_` settles. None: it has settled.
-  std::vector<StateChange> calls_;  ///< The result of the step in progress.
+  std::optional<Instant> wake_at_;       ///< When `current_` settles. None: it has settled.
+  std::vector<StateChange> calls_;       ///< The result of the step in progress.
 };
 
 }  // namespace duckduckgoose::runner

@@ -271,6 +271,7 @@ StateFacts state_facts_of(const RunnerFacts& facts) {
   facts.lease_source.add_facts(it);
   if (facts.is_stopping) it.why_unready = it.why_cut_off = "";
   it.stable_at = supervisor.service().running_since() + supervise::RestartPolicy::stable_uptime;
+  it.has_failed_over = supervisor.stand_aside().recent_failover(net::Loop::now()) != nullptr;
   it.is_exiting = facts.is_stopping;
   it.might_be_running = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
                         facts.lease_source.has_unconfirmed_stop();

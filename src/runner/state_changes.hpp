@@ -28,7 +28,8 @@ struct StateFacts {
   bool awaits_cause = false;  ///< A more precise `start_cause` is expected soon.
   bool might_be_running = false;  ///< The service's last stop has not been confirmed.
   Instant stable_at{};  ///< When the service's latest start is old enough to count as a success.
-  bool is_exiting = false;  ///< The runner is about to exit.
+  bool is_exiting = false;       ///< The runner is about to exit.
+  bool has_failed_over = false;  ///< A failure has just moved the service off this machine.
 };
 
 /// Picks out the changes in a runner's state that are worth a notification. It skips transient

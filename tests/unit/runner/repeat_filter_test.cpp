@@ -57,6 +57,12 @@ TEST_F(RepeatedFailure, does_not_hide_a_different_failure) {
   EXPECT_EQ(round(), "");
 }
 
+TEST_F(RepeatedFailure, is_recognised_even_if_the_move_has_a_different_cause) {
+  facts.has_failed_over = true;
+  EXPECT_EQ(round(), whole_round);
+  EXPECT_EQ(step({crashed, {"stopped", "moved"}, {"unready", "its check failed"}, back}), "");
+}
+
 TEST_F(RepeatedFailure, does_not_delay_unrelated_changes) {
   round();
   for (int i = 0; i < 2; ++i) EXPECT_EQ(step({{"unready", "no quorum"}, back}), "unready ready ");
@@ -87,7 +93,7 @@ TEST_F(RepeatedFailure, ends_with_a_report_when_the_state_has_lasted_5_minutes) 
   round();
   round("exit code 2");
   EXPECT_EQ(filter.wake_at(), now + 5min);
-  EXPECT_EQ(step({}, 5min), "stopped ready ");
+  EXPECT_EQ(step({}, 5min), "ready ");
   EXPECT_EQ(round(), whole_round);
   EXPECT_EQ(step({crashed}), "");
   EXPECT_EQ(step({}, 5min), "failed ");
@@ -100,6 +106,7 @@ TEST_F(RepeatedFailure, reports_a_lasting_unready_with_its_current_cause) {
   facts.why_cut_off = "no quorum";
   EXPECT_EQ(step({}, 5min), "unready ");
   EXPECT_EQ(last_cause, "no quorum");
+  EXPECT_EQ(step({crashed, left, standing_aside}), "failed ") << "expected only a reminder";
 }
 
 TEST_F(RepeatedFailure, reports_a_withheld_stop_when_the_runner_exits) {
