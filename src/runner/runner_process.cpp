@@ -48,6 +48,7 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                .on_alive = [this] { on_lease_changed(); }}},
       lease_source_{make_lease_source()},
       status_line_{loop, log_, keeper_, *lease_source_, settings_.external_store.has_value()},
+      notifier_{loop, log_, settings_, [this] { return state_facts_of(facts()); }},
       pending_exit_{settings_.workload->once ? exit_code::try_again : exit_code::success, {}} {
   log_.set_node({}, settings_.name);
 }
@@ -458,22 +459,7 @@ void RunnerProcess::report_state() {
 }
 
 void RunnerProcess::run_change_hook() {
-  if (!settings_.on_change || !driver_) return;
-  const Instant now = net::Loop::now();
-  const StateFacts current = state_facts_of(facts());
-  const std::vector<StateChange> changes = change_filter_.step(now, current);
-  for (const auto& [state, cause] : repeat_filter_.step(now, current, changes)) {
-    if (settings_.on_change({"DUCK_NAME=" + settings_.name, "DUCK_STATE=" + std::string{state},
-                             "DUCK_CAUSE=" + cause}))
-      continue;
-    log_.repeat(
-        LogLevel::warn, "hook", "on-change hook",
-        "cannot run the on-change hook: its helper process has exited; restart this runner");
-  }
-  if (const auto at = change_filter_.wake_at())
-    change_timer_ = loop_.timer_at(*at, [this] { run_change_hook(); });
-  if (const auto at = repeat_filter_.wake_at())
-    repeat_timer_ = loop_.timer_at(*at, [this] { run_change_hook(); });
+  if (driver_) notifier_.update();
 }
 
 RunnerFacts RunnerProcess::facts() const {

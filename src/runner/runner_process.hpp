@@ -14,10 +14,10 @@
 #include "log/log.hpp"
 #include "net/loop.hpp"
 #include "runner/active_socket.hpp"
+#include "runner/change_notifier.hpp"
 #include "runner/library_channel.hpp"
 #include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
-#include "runner/repeat_filter.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/runner_report.hpp"
 #include "runner/scheduled_job.hpp"
@@ -96,8 +96,7 @@ class RunnerProcess {
   std::optional<ReadyCheck> ready_check_;              ///< Set if the service has --ready.
   std::optional<ProbeServer> probes_;                  ///< Set if the runner has --probe-port.
   std::optional<ScheduledJob> job_;                    ///< Set for `only --job`.
-  StateChangeFilter change_filter_;
-  RepeatFilter repeat_filter_;
+  ChangeNotifier notifier_;
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string grace_warning_;   ///< The last result of grace_warning().
   bool is_stopping_ = false;    ///< stop() was called.
@@ -112,8 +111,6 @@ class RunnerProcess {
   net::Timer timer_;          ///< Retries the lock, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
   net::Timer publish_timer_;  ///< Calls publish_state().
-  net::Timer change_timer_;   ///< Calls run_change_hook() for `change_filter_`.
-  net::Timer repeat_timer_;   ///< Calls run_change_hook() for `repeat_filter_`.
   net::Timer block_timer_;    ///< Blocks the service if the earlier run's warm command survives.
 };
 
