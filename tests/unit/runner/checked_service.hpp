@@ -48,6 +48,7 @@ struct CheckedService {
 
   void start_runner(std::size_t machine, const Options& options) {
     sim::SimCluster::Runner& runner = cluster.add_runner(machine, "web");
+    runner.on_line = [this](std::string_view line) { log += line; };
     Settings& settings = runner.settings;
     settings.workload->programs.health_check = "check";
     settings.ready = ReadySettings{"check", open_ready_channel(machine), 2s, 2s};
@@ -108,6 +109,7 @@ struct CheckedService {
   pid_t command_pid = 0;
   Machines starts;  ///< The machine of each start of the command, except for the first.
   std::map<std::size_t, States> notifications;  ///< Each machine's values of DUCK_STATE.
+  std::string log;                              ///< What all runners have logged.
   std::vector<sim::SimCluster::Runner*> runners;
   /// The runners close their connections to the store, so it has to outlive the cluster.
   std::optional<sim::SimStore> store_holder;

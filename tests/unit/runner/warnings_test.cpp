@@ -1,0 +1,25 @@
+#include "checked_service.hpp"
+
+/// When a runner warns, and who can read the warning.
+namespace duckduckgoose::runner::testing {
+namespace {
+
+TEST(RunnerWarning, quotes_a_command_in_the_log_but_not_in_the_report) {
+  Machine it{[](auto& workload) { workload.warn_of_command("CMD", "cannot find s3cret"); }};
+  it.run_for(1s);
+  EXPECT_THAT(it.log, ::testing::HasSubstr("CMD: cannot find s3cret"));
+  EXPECT_THAT(
+      it.report.notes,
+      ::testing::ElementsAre("CMD: the shell cannot run it as written; see that machine's log"));
+}
+
+TEST(RunnerWarning, about_an_unreachable_store_is_not_delayed) {
+  CheckedService it{{.has_store = true}};
+  it.log.clear();
+  it.store.cut_off = {1};
+  ASSERT_TRUE(it.cluster.run_until([&] { return it.log.contains("waiting for a response"); }, 20s));
+  EXPECT_THAT(it.log, ::testing::ContainsRegex("level=warn[^\n]*waiting for a response"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::runner::testing
