@@ -378,5 +378,19 @@ TEST_F(AddressesOfKeeper, are_added_eventually_even_if_another_machine_answers_e
   EXPECT_TRUE(addresses.has_addresses());
 }
 
+TEST_F(AddressesOfKeeper, wait_for_the_next_holder_each_time_they_are_released) {
+  os::VipRelease release{workload(false).addresses};
+  for (const Instant at : {began, began + 1s}) {
+    world.addresses.keep(0, "10.0.0.5", 1min);
+    world.call(keeper, [&] {
+      EXPECT_TRUE(release.begin(at));
+      release.resume(at + os::VipRelease::timeout - 1ms);
+      EXPECT_TRUE(release.is_in_progress());
+      release.resume(at + os::VipRelease::timeout);
+    });
+    EXPECT_FALSE(world.addresses.is_set(0, "10.0.0.5"));
+  }
+}
+
 }  // namespace
 }  // namespace duckduckgoose::keeper
