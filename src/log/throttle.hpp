@@ -46,8 +46,9 @@ class LogThrottle {
   static constexpr Duration backoff_min = std::chrono::seconds{1};
   static constexpr Duration backoff_max = std::chrono::minutes{10};
   /// A topic's backoff resets after it has been idle for this long or for its current backoff,
-  /// whichever is longer.
-  static constexpr Duration reset_after = std::chrono::minutes{1};
+  /// whichever is longer. This exceeds the 90 s after which a crash loop or a hanging hook repeats
+  /// its lines.
+  static constexpr Duration reset_after = std::chrono::minutes{2};
   /// The maximum number of topics. When it is exceeded, the throttle forgets all topics.
   static constexpr std::size_t topics_max = 512;
   /// The maximum number of distinct messages per topic that are written immediately because they

@@ -32,13 +32,8 @@ void StandAside::on_moved(Step& step, GiveUpCause cause) {
 
 void StandAside::on_stayed(Step& step, GiveUpCause cause, bool is_restarting) {
   const RecentFailure failure{step.in.now + failure_memory_time, cause};
-  const bool is_repeat =
-      recent_retry(step.in.now) != nullptr && (last_retry_.cause == cause || is_restarting);
   if (cause != GiveUpCause::command_ended) last_retry_ = failure;
   step.out.status_changed = true;
-  // A crash loop gets here only every 90 s, which the log would not recognise as a repetition.
-  if (is_repeat && step.in.now < warned_at_ + warning_interval) return;
-  warned_at_ = step.in.now;
   std::string outcome = step.phrases.self + " is retrying even though " + failure.why();
   if (cause == GiveUpCause::unhealthy && !is_restarting) {
     outcome = "the service stays here even though its health check failed, and is not restarted";

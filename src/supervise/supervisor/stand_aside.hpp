@@ -68,11 +68,8 @@ class StandAside {
   [[nodiscard]] bool refuses_lease(Instant now) const { return now < announced_until_; }
 
  private:
-  static constexpr Duration warning_interval = std::chrono::minutes{10};
-
   RecentFailure last_failover_;
   RecentFailure last_retry_;
-  Instant warned_at_;  ///< When on_stayed() last logged its warning.
   /// The last value of Effects::aside_until that was sent to the lease source.
   Instant announced_until_;
 };

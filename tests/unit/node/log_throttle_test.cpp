@@ -85,11 +85,11 @@ TEST(LogThrottle, resets_the_backoff_after_a_quiet_period) {
   for (int second = 0; second <= 20; ++second) {
     static_cast<void>(written(repeats, "no link", start + second * 1s));
   }
-  EXPECT_EQ(written(repeats, "no link", start + 80s), 0U);
-  EXPECT_EQ(written(repeats, "no link", start + 81s), 0U)
+  EXPECT_EQ(written(repeats, "no link", start + 140s), 0U);
+  EXPECT_EQ(written(repeats, "no link", start + 141s), 0U)
       << "expected the line to be written, because the backoff is 1 s again";
   repeats.forget("topic");
-  EXPECT_EQ(written(repeats, "no link", start + 81s), 0U);
+  EXPECT_EQ(written(repeats, "no link", start + 141s), 0U);
 }
 
 }  // namespace

@@ -66,5 +66,16 @@ TEST(LastingFailure, of_both_the_command_and_its_check_is_not_mistaken_for_a_hun
   EXPECT_FALSE(it.log.contains("not restarted")) << it.log;
 }
 
+TEST(LastingFailure, of_an_on_goose_hook_that_hangs_is_throttled) {
+  Machine it{[](auto& workload) {
+    workload.programs.on_goose = "on-goose";
+    workload.start_timeout = 5s;
+  }};
+  it.behaviours["on-goose"] = {};
+  it.give(7);
+  EXPECT_THAT(log_during(it, 40min), ::testing::HasSubstr("killing the on-goose hook"));
+  EXPECT_LE(std::ranges::count(log_during(it, 5min), '\n'), 4) << it.log;
+}
+
 }  // namespace
 }  // namespace duckduckgoose::runner::testing
