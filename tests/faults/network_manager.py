@@ -233,6 +233,7 @@ class NetworkManager(neighbours.AddressTest):
 
 
 if __name__ == "__main__":
+    if os.geteuid() == 0:
+        debian.root_with(*PACKAGES)  # The namespaces cannot reach a package mirror.
     namespaces.enter()
-    debian.root_with(*PACKAGES)
     harness.main()
