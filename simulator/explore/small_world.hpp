@@ -51,5 +51,7 @@ struct SmallWorld {
 
 /// The worlds of `duckduckgoose-sim search`.
 [[nodiscard]] const std::vector<SmallWorld>& small_worlds();
+/// See SmallWorld::takes_shortcuts.
+[[nodiscard]] const std::vector<SmallWorld>& worlds_without_shortcuts();
 
 }  // namespace duckduckgoose::sim

@@ -20,18 +20,6 @@ const std::vector<SmallWorld>& small_worlds() {
        .limits = {.time = 3, .elections = 2, .restarts = 1, .handovers = 1}},
       {.name = "first_leader", .nodes = 3, .voters = 3, .limits = {.elections = 2, .restarts = 1}},
       {.name = "late_first_leader", .nodes = 3, .voters = 3, .limits = {.time = 1, .elections = 2}},
-      // Any two voters compete for the vote of the third, and their ids decide which one yields.
-      {.name = "exact_rivals",
-       .nodes = 3,
-       .voters = 3,
-       .limits = {.elections = 2},
-       .takes_shortcuts = false},
-      // Enough time passes for requests to be repeated, and for rivals and leases to expire.
-      {.name = "exact_timers",
-       .nodes = 2,
-       .voters = 2,
-       .limits = {.time = 2, .elections = 3},
-       .takes_shortcuts = false},
       {.name = "next_leader",
        .nodes = 3,
        .voters = 3,
@@ -93,6 +81,24 @@ const std::vector<SmallWorld>& small_worlds() {
        .prelude = "4 4>3 3>4 4/1 4/2 4>5 5>4 4>5 5>4 "
                   "1 1>2 2>1 1/4 1/5 1>3 3>1 1/4 1/5 1>2 2>1 1>3 3>1",
        .edits = {drop(3), drop(2)}},
+  };
+  return worlds;
+}
+
+const std::vector<SmallWorld>& worlds_without_shortcuts() {
+  static const std::vector<SmallWorld> worlds{
+      // Any two voters compete for the vote of the third, and their ids decide which one yields.
+      {.name = "exact_rivals",
+       .nodes = 3,
+       .voters = 3,
+       .limits = {.elections = 2},
+       .takes_shortcuts = false},
+      // Enough time passes for requests to be repeated, and for rivals and leases to expire.
+      {.name = "exact_timers",
+       .nodes = 2,
+       .voters = 2,
+       .limits = {.time = 2, .elections = 3},
+       .takes_shortcuts = false},
   };
   return worlds;
 }

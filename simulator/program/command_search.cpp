@@ -2,7 +2,6 @@
 #include <chrono>
 #include <cstdio>
 #include <type_traits>
-#include <vector>
 
 #include "core/names.hpp"
 #include "explore/holder_search.hpp"
@@ -66,11 +65,9 @@ int search(std::size_t states_max, const std::optional<std::string>& only) {
       all_held &= search_one<Search>(world, states_max);
     }
   };
-  std::vector<SmallWorld> core_worlds = small_worlds();
-  if (!only && states_max < states_for_no_shortcuts) {
-    std::erase_if(core_worlds, [](const SmallWorld& it) { return !it.takes_shortcuts; });
-  }
-  search_each(core_worlds, std::type_identity<Search>{});
+  search_each(small_worlds(), std::type_identity<Search>{});
+  if (only || states_max >= states_for_no_shortcuts)
+    search_each(worlds_without_shortcuts(), std::type_identity<Search>{});
   search_each(holder_worlds(), std::type_identity<HolderSearch>{});
   search_each(voter_worlds(), std::type_identity<VoterSearch>{});
   search_each(turn_worlds(), std::type_identity<TurnSearch>{});
