@@ -117,4 +117,7 @@ class Commands(Observer):
 
     def kill_up_to(self, token):
         """Kills all processes with this token or an older one."""
+        # The scans can miss a process that keeps forking, and the next round would get the blame.
+        for its in {line.token for line in self.kept if line.token <= token}:
+            pathlib.Path(f"{self.log}.{its}.over").touch()
         processes.kill_all(lambda: [pid for pid, its in self.living().items() if its <= token])

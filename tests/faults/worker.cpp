@@ -118,11 +118,13 @@ void have_a_zombie(const Worker&) {
 }
 
 /// Starts a daemon that forks and exits every 2 ms, so a scan of the process table finds only
-/// processes that have already exited.
+/// processes that have already exited. It can evade the test too, which therefore stops it by
+/// creating the file LOG.TOKEN.over.
 void wander(const Worker& me) {
   if (fork() != 0) return;
   setsid();
-  while (fork() == 0) {
+  const std::string marker = me.log + '.' + me.token + ".over";
+  while (access(marker.c_str(), F_OK) != 0 && fork() == 0) {
     say(me, "beat");
     std::this_thread::sleep_for(pause);
   }
