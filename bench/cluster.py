@@ -44,7 +44,6 @@ class Setting:
     arguments: tuple = ()
     kinds: tuple = (KILL, STOP, TERM)
     stale: tuple = (STOP,)  # the faults after which it is asked if it still leads
-    rounds_max: int = 1000  # fewer if each takes long
     size_max: int = 1000  # the largest number of members
 
     def missing(self):

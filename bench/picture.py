@@ -3,7 +3,7 @@
 import math
 import re
 
-SYSTEMS = ("duckduckgoose", "etcd", "ZooKeeper", "redis-sentinel")  # with their defaults
+SYSTEMS = ("duckduckgoose", "etcd", "ZooKeeper")  # with their defaults
 # Maps each fault to its table columns. The first column that has a value for a system is used.
 CASES = {
     "Planned stop": ["SIGTERM"],
@@ -11,8 +11,8 @@ CASES = {
     "Process hang": ["SIGSTOP of the node"],
     "All processes killed": ["kill -9 of both", "kill -9 of the node"],
 }
-TICKS = {"1 ms": 1, "10 ms": 10, "100 ms": 100, "1 s": 1e3, "10 s": 1e4, "1 min": 6e4}
-LONGEST_MS = 3e5
+TICKS = {"1 ms": 1, "10 ms": 10, "100 ms": 100, "1 s": 1e3, "10 s": 1e4}
+LONGEST_MS = 6e4
 LEFT, WIDTH, LINE = 130, 700, 17  # the bars begin at LEFT
 STYLE = """text{font:13px sans-serif;fill:#1f2328;stroke:#fff;stroke-width:4px;paint-order:stroke}
 .b{font-weight:bold}.r{text-anchor:end}
