@@ -21,7 +21,6 @@ ACTIVE, BYSTANDER = 0, 1  # the machines that have the workload and, usually, th
 RESPONDER = shlex.join([sys.executable, "-SI", responder.__file__])
 VIP = f"{SHARED}@eth0"
 SETTINGS = Path("/etc/duckduckgoose")
-HOOK_LOG = Path("/dev/shm/hooks")
 FSYNC_MS = Path("/dev/shm/fsync")
 
 
@@ -34,7 +33,6 @@ class Workload:
     service: str = ""  # the service file
     node: str = ""  # the node's arguments, if the workload belongs to the goose
     job: str = ""  # the arguments of `only`
-    is_on_observer: bool = False
     round_trip_ms: int = 0  # between any two machines, in bench/distance
 
     def uses(self, text: str) -> bool:
@@ -50,8 +48,7 @@ def isolate() -> None:
         mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work none /etc
         mkdir -p {SETTINGS}
         mount -t tmpfs -o mode=755 none {SETTINGS}
-        mkdir {SETTINGS}/names.d
-        touch {HOOK_LOG}"""], check=True)
+        mkdir {SETTINGS}/names.d"""], check=True)
     tempfile.tempdir = "/dev/shm"
 
 
@@ -70,7 +67,7 @@ class Testbed(NetnsCluster):
     probed = SHARED  # the address at which a client finds the responder
 
     def __init__(self, workload: Workload, cgroup: Path, logs: Path) -> None:
-        super().__init__(4 if workload.is_on_observer else 3)
+        super().__init__(3)
         self.workload, self.cgroup, self.logs = workload, cgroup, logs
 
     def machine(self, number: int) -> NetnsHost:
@@ -157,15 +154,13 @@ class DdgTestbed(Testbed):
     def start_nodes(self) -> None:
         if not (SETTINGS / "secret").exists():
             self.succeeds(ACTIVE, f"secret {SETTINGS}/secret")
-        voters = range(self.size)[-3:]
-        settings = ["env", f"DUCK_PROMISE={self.workload.timeout_s * 1000:.0f}ms",
+        voters = range(self.size)
+        settings = ["env", "DUCK_EXPECT=3", f"DUCK_PROMISE={self.workload.timeout_s * 1000:.0f}ms",
                     "DUCK_JOIN=" + ",".join(f"{address_of(it)}:4001" for it in voters)]
         if self.slow_save:
             settings += [f"LD_PRELOAD={self.slow_save}", f"SLOW_SAVE={FSYNC_MS}"]
-        for number in range(self.size):
-            role = "DUCK_EXPECT=3" if number in voters else "DUCK_OBSERVER=yes"
-            self.daemon(number,
-                        f"{shlex.join(settings)} {role} {self.program} {self.workload.node}")
+        for number in voters:
+            self.daemon(number, f"{shlex.join(settings)} {self.program} {self.workload.node}")
 
     def deploy(self) -> None:
         workload = self.workload

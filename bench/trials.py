@@ -19,7 +19,7 @@ from typing import TypeVar
 
 from machines import SHARED, address_of, inside
 from responder import PORT
-from testbed import ACTIVE, BYSTANDER, FSYNC_MS, HOOK_LOG, Testbed, VrrpTestbed, isolate, poll
+from testbed import ACTIVE, BYSTANDER, FSYNC_MS, Testbed, VrrpTestbed, isolate, poll
 
 Result = TypeVar("Result")
 STALL_S = 0.05  # A trial is discarded if the client runs this late.
@@ -68,9 +68,9 @@ class Client:
             return False
 
 
-def make_real_time() -> None:
-    """Protects all threads in this cell's PID namespace from other load on the host."""
-    for thread in glob.glob("/proc/[0-9]*/task/*"):
+def make_real_time(includes_cluster: bool) -> None:
+    """Protects the client, or this cell's whole PID namespace, from other load on the host."""
+    for thread in glob.glob("/proc/[0-9]*/task/*" if includes_cluster else "/proc/self/task/*"):
         with contextlib.suppress(ProcessLookupError):
             os.sched_setscheduler(int(os.path.basename(thread)), os.SCHED_RR, os.sched_param(5))
 
@@ -87,7 +87,7 @@ def disturb(bed: Testbed, kind: str, is_on: bool) -> None:
 
 
 def survives(bed: Testbed, client: Client, kind: str, seconds: float) -> bool:
-    timeout_s, hooks = bed.workload.timeout_s, HOOK_LOG.read_text()
+    timeout_s = bed.workload.timeout_s
     if kind == "fsync":
         FSYNC_MS.write_text(f"{seconds * 1000:.0f}")
         seconds = 2 * timeout_s
@@ -100,15 +100,15 @@ def survives(bed: Testbed, client: Client, kind: str, seconds: float) -> bool:
     expiry_s = 4 if isinstance(bed, VrrpTestbed) else 2 * timeout_s + 0.5
     responders = client.probe(max(1.5, expiry_s - seconds))
     FSYNC_MS.write_text("0")
-    return responders == 1 and client.is_connected() and HOOK_LOG.read_text() == hooks
+    return responders == 1 and client.is_connected()
 
 
 class Trials(contextlib.ExitStack):
     """The trials of one cell. They share a cluster until its workload is interrupted."""
 
-    def __init__(self, make: Callable[[], Testbed]) -> None:
+    def __init__(self, make: Callable[[], Testbed], is_cluster_real_time: bool = True) -> None:
         super().__init__()
-        self.make = make
+        self.make, self.is_cluster_real_time = make, is_cluster_real_time
         self.bed: Testbed | None = None
 
     def run(self, trial: Callable[..., Result], *arguments: object) -> Result:
@@ -122,7 +122,7 @@ class Trials(contextlib.ExitStack):
                 self.enter_context(self.bed.running())
             bed = self.bed
             bed.restore_roles()
-            make_real_time()
+            make_real_time(self.is_cluster_real_time)
             client = Client(bed)
             client.probe(random.uniform(0, bed.workload.timeout_s))
             began = time.time()
@@ -173,9 +173,9 @@ def run_cell(cgroup: Path, *cell: str) -> str:
         stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
 
 
-def enter_cell(name: str, logs: Path | None) -> Path:
+def enter_cell(name: str, logs: Path | None, nice: int = -15) -> Path:
     """Prepares the namespaces of a new cell, and returns the directory for its logs."""
-    os.nice(-15)  # for starting clusters on a busy host
+    os.nice(nice)  # The default helps clusters to start on a busy host.
     isolate()
     logs = (logs or Path(tempfile.gettempdir())) / name
     logs.mkdir(parents=True, exist_ok=True)
