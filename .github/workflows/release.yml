@@ -16,6 +16,7 @@ jobs:
     env:
       # buildah cannot put an overlay file system on top of the container's own.
       STORAGE_DRIVER: vfs
+      RELEASE_ROUNDS: 100
     steps:
       # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
