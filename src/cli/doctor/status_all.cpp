@@ -249,6 +249,7 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
   bool is_outdated = std::ranges::any_of(
       results.nodes, [](const ProbedNode& it) { return it.error_kind.has_value(); });
   probe_through_relays(call.values, discovery_timeout, results);
+  drop_stale_addresses(results);  // A relayed node might also have responded under an alias.
   for (int round = 1; round < rounds_max && !responding_members(results).empty(); ++round) {
     if (!is_outdated && is_settled(results) && services_not_running(results).empty()) break;
     if (!is_outdated) std::this_thread::sleep_for(round_interval);

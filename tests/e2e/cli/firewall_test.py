@@ -1,6 +1,7 @@
 """Commands in a cluster in which some nodes accept no new connections, as behind NAT."""
 
 import contextlib
+import json
 import select
 import socket
 import threading
@@ -63,6 +64,17 @@ class Firewalls(RunnersTest):
         finding, = harness.until("`status --all` finds nodes that cannot reconnect", closed_pairs)
         for part in (one.address, other.address, "firewall"):
             self.assertIn(part, finding)
+
+    def test_status_counts_a_relayed_goose_once_if_it_also_responds_under_an_alias(self):
+        first = self.first()
+        hidden, _ = self.behind_firewalls(first, 2)
+        harness.until("the firewalled node is the goose", lambda: (
+            first.command("handover", hidden.address)[0] == 0 and hidden.node.is_goose()))
+        hidden.close()
+        variables = harness.environment(DUCK_PORT=first.port, DUCK_JOIN=hidden.node.address)
+        survey = json.loads(harness.call("status", "--all", "--json", env=variables)[1])
+        self.assertNotIn("two_geese", [it["code"] for it in survey["findings"]])
+        self.assertEqual(len(survey["nodes"]), 3)
 
     def test_recover_counts_a_voter_that_dials_in(self):
         secret = f"{self.folder}/secret"
