@@ -225,8 +225,13 @@ void find_broken_services(const Evidence& it, Findings& found) {
     if (is_lost) continue;  // Already reported by find_unheld_services().
     // The goose said nothing, and the service might be running on its machine.
     if (shared == it.results.services.end() && it.goose->status == nullptr) continue;
-    found.add("name_down", it.goose->name,
-              "reports that " + name + " is not running on any machine",
+    const bool runs_elsewhere = shared != it.results.services.end() && shared->state == running;
+    const std::string where =
+        runs_elsewhere ? " is running on " + address_or_id(*shared->goose) +
+                             ", but no member confirms this; if that machine has been removed "
+                             "from the cluster, stop its runner"
+                       : " is not running on any machine";
+    found.add("name_down", it.goose->name, "reports that " + name + where,
               {"duckduckgoose status --name " + name});
   }
 }

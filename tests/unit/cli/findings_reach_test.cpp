@@ -156,6 +156,18 @@ TEST(Findings, do_not_report_a_service_as_down_if_the_goose_is_unreachable) {
   EXPECT_THAT(told(results), testing::Not(says_down));
 }
 
+TEST(Findings, name_a_removed_machine_that_still_runs_a_service) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].diagnostics.names = {"web"};
+  results.nodes[0].diagnostics.runners = {{.name = "web", .state = names::ServiceState::waiting}};
+  const wire::GooseStatus removed{.id = NodeId{0xd}, .address = "d:4001"};
+  results.services = {{.name = "web", .goose = removed, .runners = 2}};
+  results.services[0].state = names::ServiceState::running;
+  EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("web is running on d:4001")));
+  results.services[0].state = names::ServiceState::starting;
+  EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("web is not running")));
+}
+
 TEST(Findings, advise_a_reset_for_a_node_that_another_rejects_as_an_old_copy) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].status->goose.reset();
