@@ -227,11 +227,11 @@ void find_broken_services(const Evidence& it, Findings& found) {
     if (shared == it.results.services.end() && it.goose->status == nullptr) continue;
     const bool runs_elsewhere = shared != it.results.services.end() && shared->state == running;
     const std::string where =
-        runs_elsewhere ? " is running on " + address_or_id(*shared->goose) +
+        runs_elsewhere ? "is running on " + address_or_id(*shared->goose) +
                              ", but no member confirms this; if that machine has been removed "
                              "from the cluster, stop its runner"
-                       : " is not running on any machine";
-    found.add("name_down", it.goose->name, "reports that " + name + where,
+                       : "is not running on any machine";
+    found.add("name_down", it.goose->name, fmt::format("reports that {} {}", name, where),
               {"duckduckgoose status --name " + name});
   }
 }
