@@ -188,6 +188,8 @@ class Upgrade(machines.NamesTest):
         for machine in self.machines.values():
             machine.run("systemctl restart 'duckduckgoose@*'")
             machine.until_printed([f"{it} ... 3" for it in self.names], "duckduckgoose status")
+            # systemd can mark a unit as failed if the next move interrupts its start.
+            self.until_each_beats_again()
         self.machines["a"].run("duckduckgoose spread")
         self.until_each_beats_again()
 
