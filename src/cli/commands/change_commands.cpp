@@ -1,7 +1,5 @@
 #include "cli/commands/change_commands.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -15,7 +13,6 @@
 #include "cli/client/status_text.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/fault_tolerance.hpp"
-#include "config/console.hpp"
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"
 #include "wire/input.hpp"
@@ -93,11 +90,10 @@ Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& node, Nod
   if (!goose) return std::unexpected(goose.error());
   const wire::Status status = goose_status_with_figures(*goose);
   const FaultTolerance tolerance = tolerance_without(status, gone);
-  const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
-  const bool is_interactive = !is_silent && config::is_terminal(STDIN_FILENO);
-  // Scripts rely on needing no confirmation if there is an observer, even one that cannot vote. For
-  // them, the risk is therefore judged without the figures.
-  if (is_removal_risky(is_interactive ? status : goose->status, gone)) {
+  // Scripts rely on needing no confirmation if there is an observer, even one that cannot vote, so
+  // the risk is judged without the figures.
+  if (is_removal_risky(goose->status, gone)) {
+    const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
     if (!is_silent) print_line(removal_warning(status, gone));
     if (const auto sure = confirm_cluster_name(call.values, status.cluster, "removal cancelled");
         !sure) {

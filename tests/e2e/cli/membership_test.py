@@ -20,35 +20,20 @@ class Remove(harness.ClusterTest):
             f"{nodes[4].address} has been removed.",
             "The cluster now survives 1 failure (previously it could survive 2)."])
 
-    def voters_with_permanent_observer(self):
+    def test_warns_but_does_not_prompt_if_the_observer_cannot_vote(self):
         nodes = self.cluster(3)
         observer = self.node().start("--observer", "--join", nodes[0].address)
         self.until_one_goose([*nodes, observer])
-        return nodes
-
-    def test_warns_a_script_but_proceeds_if_the_observer_cannot_vote(self):
-        nodes = self.voters_with_permanent_observer()
-        code, out, err = nodes[0].command("remove", nodes[2].address)
-        self.assertEqual(code, 0, err)
-        self.assertIn("now cannot survive any failure", out)
-
-    def test_asks_at_a_terminal_if_the_observer_cannot_vote(self):
-        nodes = self.voters_with_permanent_observer()
+        # A script that is started by hand inherits the terminal.
         keyboard, terminal = os.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
-
-        def remove(*options):
-            return subprocess.run(
-                [harness.PROGRAM, "remove", nodes[2].address, "--node", nodes[0].address, *options],
-                stdin=terminal, capture_output=True, text=True, timeout=harness.LIMIT, check=False)
-
         os.write(keyboard, b"no\n")
-        declined = remove()
-        self.assertEqual(declined.returncode, harness.USAGE, declined.stderr)
-        self.assertIn("it cannot survive any", declined.stdout)
-        silent = remove("--json")
-        self.assertEqual(silent.returncode, 0, silent.stderr)
+        result = subprocess.run(
+            [harness.PROGRAM, "remove", nodes[2].address, "--node", nodes[0].address],
+            stdin=terminal, capture_output=True, text=True, timeout=harness.LIMIT, check=False)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("now cannot survive any failure", result.stdout)
 
     def test_that_leaves_one_voter_must_be_confirmed(self):
         nodes = self.cluster(3)
