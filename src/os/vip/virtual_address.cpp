@@ -43,14 +43,25 @@ NetlinkRequest request(std::uint16_t type, std::uint16_t flags, const VirtualAdd
   return made;
 }
 
+std::optional<std::vector<std::string>> query_addresses(int family) {
+  ifaddrmsg head{};
+  head.ifa_family = static_cast<std::uint8_t>(family);
+  return query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
+}
+
+ifa_cacheinfo read_times(std::string_view content) {
+  ifa_cacheinfo times{.ifa_prefered = for_ever, .ifa_valid = for_ever, .cstamp = 0, .tstamp = 0};
+  const std::string_view cache_info = attribute(content, sizeof(ifaddrmsg), IFA_CACHEINFO);
+  if (cache_info.size() == sizeof times) std::memcpy(&times, cache_info.data(), sizeof times);
+  return times;
+}
+
 AddressHere read_address(std::string_view content) {
   ifaddrmsg head{};
   std::memcpy(&head, content.data(), std::min(sizeof head, content.size()));
   std::string_view bytes = attribute(content, sizeof head, IFA_LOCAL);
   if (bytes.empty()) bytes = attribute(content, sizeof head, IFA_ADDRESS);
-  ifa_cacheinfo times{.ifa_prefered = for_ever, .ifa_valid = for_ever, .cstamp = 0, .tstamp = 0};
-  const std::string_view cache_info = attribute(content, sizeof head, IFA_CACHEINFO);
-  if (cache_info.size() == sizeof times) std::memcpy(&times, cache_info.data(), sizeof times);
+  const ifa_cacheinfo times = read_times(content);
   const bool is_alone = std::size_t{head.ifa_prefixlen} == bytes.size() * 8;
   return {.bytes = std::string{bytes},
           .interface = head.ifa_index,
@@ -79,6 +90,56 @@ std::unexpected<std::string> refusal(const VirtualAddress& address, const Kernel
   const std::string text = answer.text.empty() ? "" : " (" + answer.text + ")";
   return std::unexpected("cannot add " + address.text + " to " + address.interface + ": " +
                          std::generic_category().message(answer.error) + text);
+}
+
+std::expected<void, std::string> add_or_replace(const VirtualAddress& address,
+                                                std::chrono::seconds lifetime) {
+  NetlinkRequest add = request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, address);
+  // A preferred lifetime of zero keeps the kernel from choosing an IPv6 address as the source for
+  // outgoing connections. The address is usable immediately.
+  add.add(IFA_CACHEINFO, ifa_cacheinfo{.ifa_prefered = 0,
+                                       .ifa_valid = static_cast<std::uint32_t>(lifetime.count()),
+                                       .cstamp = 0,
+                                       .tstamp = 0});
+  if (address.family == AF_INET6) {
+    add.add(IFA_FLAGS, std::uint32_t{IFA_F_NODAD | IFA_F_NOPREFIXROUTE});
+  }
+  if (const KernelResponse answer = send_change(NETLINK_ROUTE, add); answer.error != 0) {
+    return refusal(address, answer);
+  }
+  const KernelResponse route = renew_route(address, lifetime + reset_timeout);
+  // An interface that is down accepts an address but not a route. The next renewal retries.
+  const bool is_fine = route.error == 0 || route.error == EEXIST || route.error == ENETDOWN;
+  if (!is_fine) return refusal(address, route);
+  return {};
+}
+
+/// When the address was added, in the kernel's units of 10 ms. Renewals do not change this. None:
+/// the address is missing, or the query failed.
+std::optional<std::uint32_t> creation_time(const VirtualAddress& address) {
+  const auto answer = query_addresses(address.family);
+  if (!answer) return std::nullopt;
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  for (const std::string& content : *answer) {
+    const AddressHere it = read_address(content);
+    if (it.bytes == address.bytes && it.interface == interface) return read_times(content).cstamp;
+  }
+  return std::nullopt;
+}
+
+/// NetworkManager can remove the addresses of a dead link at any moment, and stops managing the
+/// link if one is back some milliseconds later. The kernel has no request that only renews an
+/// address, so this undoes a renewal that turns out to have added it.
+std::expected<void, std::string> renew_unless_removed(const VirtualAddress& address,
+                                                      std::chrono::seconds lifetime) {
+  const auto created_at = creation_time(address);
+  if (!created_at) return {};
+  auto renewed = add_or_replace(address, lifetime);
+  const bool was_added = creation_time(address).value_or(*created_at) != *created_at;
+  if (was_added) static_cast<void>(remove_address(address));
+  // The kernel rejects the route if the address has been removed in the meantime.
+  if (!renewed && !has_address(address)) return {};
+  return renewed;
 }
 
 bool has_capability(unsigned number) {
@@ -152,9 +213,7 @@ const AddressCache::Listing& AddressCache::read(int family) const {
   const auto [entry, is_new] = by_family_.try_emplace(family);
   Listing& listing = entry->second;
   if (!is_new) return listing;
-  ifaddrmsg head{};
-  head.ifa_family = static_cast<std::uint8_t>(family);
-  const auto answer = query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
+  const auto answer = query_addresses(family);
   listing.has_failed = !answer;
   if (answer) std::ranges::transform(*answer, std::back_inserter(listing.all), read_address);
   return listing;
@@ -276,33 +335,19 @@ std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& a
 }
 
 /// Checks ownership on every call, because the request would otherwise put an expiry on an address
-/// that another program has configured permanently.
+/// that another program has configured permanently. If the link is down, an address that has been
+/// removed since `cache` listed it is not restored.
 std::expected<void, std::string> renew_address(const VirtualAddress& address,
                                                std::chrono::seconds lifetime,
                                                const AddressCache& cache) {
   if (auto free = check_no_local_conflict(address, cache); !free) return free;
+  if (has_address(address, cache) && is_link_down(address))
+    return renew_unless_removed(address, lifetime);
   // Re-adding the address moves it to the end of the interface's list.
   if (comes_before_own_one(address, cache)) {
     static_cast<void>(send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
   }
-  NetlinkRequest add = request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, address);
-  // A preferred lifetime of zero keeps the kernel from choosing an IPv6 address as the source for
-  // outgoing connections. The address is usable immediately.
-  add.add(IFA_CACHEINFO, ifa_cacheinfo{.ifa_prefered = 0,
-                                       .ifa_valid = static_cast<std::uint32_t>(lifetime.count()),
-                                       .cstamp = 0,
-                                       .tstamp = 0});
-  if (address.family == AF_INET6) {
-    add.add(IFA_FLAGS, std::uint32_t{IFA_F_NODAD | IFA_F_NOPREFIXROUTE});
-  }
-  if (const KernelResponse answer = send_change(NETLINK_ROUTE, add); answer.error != 0) {
-    return refusal(address, answer);
-  }
-  const KernelResponse route = renew_route(address, lifetime + reset_timeout);
-  // An interface that is down accepts an address but not a route. The next renewal retries.
-  const bool is_fine = route.error == 0 || route.error == EEXIST || route.error == ENETDOWN;
-  if (!is_fine) return refusal(address, route);
-  return {};
+  return add_or_replace(address, lifetime);
 }
 
 bool has_address(const VirtualAddress& address, const AddressCache& cache) {

@@ -15,11 +15,10 @@ void VipLink::begin_turn(const os::VirtualAddress& address, Instant now,
   if (is_withheld_) down_at_ = now;
 }
 
-/// While the link is down, NetworkManager might be removing the addresses at this very moment, so
-/// `cache` could be outdated. A deleted interface is left to the renewal, which then fails.
+/// A deleted interface is left to the renewal, which then fails.
 void VipLink::review(const os::VirtualAddress& address, Instant now,
                      const os::AddressCache& cache) {
-  const bool is_present = is_down_ ? os::has_address(address) : os::has_address(address, cache);
+  const bool is_present = os::has_address(address, cache);
   if (is_present || !os::has_interface(address) || os::has_virtual_carrier(address)) {
     is_withheld_ = false;
   } else if (os::is_link_down(address)) {

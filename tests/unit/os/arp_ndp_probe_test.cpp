@@ -1,10 +1,8 @@
 #include "os/vip/arp_ndp_probe.hpp"
 
-#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <linux/if_packet.h>
-#include <sched.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -15,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "children.hpp"
+#include "network_namespace.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/processes.hpp"
@@ -27,15 +25,6 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-
-/// The shell inherits this thread's network namespace.
-void shell(const std::string& script) {
-  const pid_t child = fork();
-  if (child == 0) _exit(execlp("sh", "sh", "-c", script.c_str(), nullptr));
-  int status = -1;
-  wait_for_child(child, &status);
-  ASSERT_EQ(status, 0) << script;
-}
 
 /// A probe for 64 IPv6 addresses and two IPv4 addresses on `eth0`, and a neighbour that has the
 /// last address of each family.
@@ -95,19 +84,6 @@ void probe_through_link_changes() {
   shell("ip link set eth0 down; ip link set eth0 up");
   link.probe().listen();
   EXPECT_TRUE(link.probe().read_claims().empty()) << "expected earlier replies to be discarded";
-}
-
-/// All tests share one namespace, because the sockets for sending frames stay open.
-void in_network_namespace(void (*test)()) {
-  static Descriptor shared;
-  bool is_possible = false;
-  std::thread{[&is_possible, test] {
-    if (!shared.is_open() && unshare(CLONE_NEWNET) == 0)  // only for this thread
-      shared = Descriptor{open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)};
-    is_possible = shared.is_open() && setns(shared.get(), CLONE_NEWNET) == 0;
-    if (is_possible) test();
-  }}.join();
-  if (!is_possible) GTEST_SKIP() << "only root can create a network namespace";
 }
 
 TEST(ArpNdpProbe, survives_the_replacement_of_its_interface_and_discards_stale_replies) {
