@@ -15,13 +15,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// The kernel can take a second to update the state of a link.
+void wait_for_link(const auto& is_ready) {
+  for (const Instant end = now() + 20s; !is_ready() && now() < end;)
+    std::this_thread::sleep_for(10ms);
+}
+
 /// An interface without carrier that has a virtual IP of each family.
 struct Unplugged {
   Unplugged() {
     shell("ip link add dead up type veth peer name switch");
-    // The kernel can take a second to update the state of a link.
-    for (const Instant end = now() + 20s; !is_link_down(addresses[0]) && now() < end;)
-      std::this_thread::sleep_for(10ms);
+    wait_for_link([this] { return is_link_down(addresses[0]); });
     for (const VirtualAddress& it : addresses) EXPECT_TRUE(renew_address(it, 60s));
   }
   ~Unplugged() { shell("ip link del dead"); }
@@ -55,15 +59,46 @@ TEST(DeadLink, keeps_an_address_that_is_renewed) {
   });
 }
 
+TEST(DeadLink, reports_a_renewal_that_the_kernel_rejects) {
+  in_network_namespace([] {
+    const Unplugged link;
+    for (const VirtualAddress& it : link.addresses) EXPECT_FALSE(renew_address(it, 0s)) << it.text;
+  });
+}
+
+void remove_just_before_renewal(const VirtualAddress& address) {
+  const AddressCache cache;
+  ASSERT_TRUE(has_address(address, cache) && remove_address(address));
+  EXPECT_TRUE(renew_address(address, 60s, cache));
+}
+
 TEST(DeadLink, does_not_regain_an_address_that_was_removed_just_before_its_renewal) {
   in_network_namespace([] {
     const Unplugged link;
     for (const VirtualAddress& it : link.addresses) {
-      const AddressCache cache;
-      ASSERT_TRUE(has_address(it, cache) && remove_address(it));
-      EXPECT_TRUE(renew_address(it, 60s, cache));
+      remove_just_before_renewal(it);
       EXPECT_FALSE(has_address(it)) << it.text;
     }
+  });
+}
+
+TEST(DeadLink, does_not_mistake_another_address_for_the_removed_one) {
+  in_network_namespace([] {
+    const Unplugged link;
+    for (const char* other : {"10.0.3.2@dead", "10.0.3.1@switch"})
+      ASSERT_TRUE(renew_address(*parse_virtual_address(other), 60s));
+    remove_just_before_renewal(link.addresses[0]);
+    EXPECT_FALSE(has_address(link.addresses[0]));
+  });
+}
+
+TEST(DeadLink, regains_a_removed_address_once_it_has_carrier) {
+  in_network_namespace([] {
+    const Unplugged link;
+    shell("ip link set switch up");
+    wait_for_link([&] { return !is_link_down(link.addresses[0]); });
+    remove_just_before_renewal(link.addresses[0]);
+    EXPECT_TRUE(has_address(link.addresses[0]));
   });
 }
 
