@@ -133,9 +133,9 @@ std::optional<std::uint32_t> creation_time(const VirtualAddress& address) {
 std::expected<void, std::string> renew_unless_removed(const VirtualAddress& address,
                                                       std::chrono::seconds lifetime) {
   const auto created_at = creation_time(address);
-  if (!created_at) return {};
+  if (!created_at && !has_address(address)) return {};  // not just a failed query
   auto renewed = add_or_replace(address, lifetime);
-  const bool was_added = creation_time(address).value_or(*created_at) != *created_at;
+  const bool was_added = created_at && creation_time(address).value_or(*created_at) != *created_at;
   if (was_added) static_cast<void>(remove_address(address));
   // The kernel rejects the route if the address has been removed in the meantime.
   if (!renewed && !has_address(address)) return {};
@@ -341,8 +341,8 @@ std::expected<void, std::string> renew_address(const VirtualAddress& address,
                                                std::chrono::seconds lifetime,
                                                const AddressCache& cache) {
   if (auto free = check_no_local_conflict(address, cache); !free) return free;
-  if (has_address(address, cache) && is_link_down(address))
-    return renew_unless_removed(address, lifetime);
+  const bool is_listed = !cache.has_failed(address.family) && has_address(address, cache);
+  if (is_listed && is_link_down(address)) return renew_unless_removed(address, lifetime);
   // Re-adding the address moves it to the end of the interface's list.
   if (comes_before_own_one(address, cache)) {
     static_cast<void>(send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
