@@ -146,7 +146,9 @@ class Faults:
         resource.prlimit(victim.pid(), resource.RLIMIT_FSIZE, (0, 0))
 
         def has_ended():
-            harness.call("handover", "--node", victim.address)
+            # The command keeps asking a node that has exited, and the test cannot restart any other
+            # node until it gives up.
+            harness.call("handover", "--node", victim.address, "--timeout", "2s")
             return not victim.runs()
         harness.until(f"{victim.address} exits after a failed disk write", has_ended, PATIENCE_S)
 
