@@ -172,8 +172,10 @@ void announce_address(const VirtualAddress& /*address*/) {
   if (const auto& tell = World::the().addresses.on_announcement) tell(this_machine());
 }
 
-bool is_link_down(const VirtualAddress& /*address*/) {
-  return World::the().addresses.links_down.contains(this_machine());
+/// An interface named "reliable" never goes down.
+bool is_link_down(const VirtualAddress& address) {
+  return address.interface != "reliable" &&
+         World::the().addresses.links_down.contains(this_machine());
 }
 
 /// An interface's name says what it is: "missing", "disabled", "bridge", or else an ordinary one.

@@ -18,6 +18,8 @@ FOUR, SIX = "10.9.0.50", "fd09::50"
 PACKAGES = "dnsmasq-base", "network-manager"
 # The keeper would restore a missing address within a second.
 WATCH_S = 4
+# Three health checks fail within this time.
+THREE_CHECKS_S = 10
 # With a read-only /sys, NetworkManager does not wait for udev.
 BOOT = """
 mount -t tmpfs none "$2"
@@ -116,12 +118,13 @@ class NetworkManager(neighbours.AddressTest):
         self.addCleanup(server.kill)
         return server
 
-    def start_service(self, vips: str, *command: str, health: str = "true") -> None:
+    def start_service(self, vips: str, *command: str, health: str = "true",
+                      retries: int = 1) -> None:
         """Starts the service on a, with b as its spare."""
         self.cluster.bootstrap()
         harness.until("the cluster is complete", self.cluster.is_whole)
-        words = ("run", "--name", "web", "--vip", vips, "--health", health, "--health-retries", "1",
-                 "--", *(command or ("sleep", "1000")))
+        words = ("run", "--name", "web", "--vip", vips, "--health", health,
+                 "--health-retries", str(retries), "--", *(command or ("sleep", "1000")))
         self.runners = {}
         for host in self.a, self.b:
             self.runners[host] = start_runner(self.folder, host, words)
@@ -147,8 +150,8 @@ class NetworkManager(neighbours.AddressTest):
         for host in hosts:
             namespaces.do(f"ip link set side{host.number} up")
 
-    def assert_stay_unconfigured(self, *hosts: Host) -> None:
-        end = time.monotonic() + WATCH_S
+    def assert_stay_unconfigured(self, *hosts: Host, seconds: float = WATCH_S) -> None:
+        end = time.monotonic() + seconds
 
         def has_watched_long_enough() -> bool:
             for host in hosts:
@@ -174,6 +177,31 @@ class NetworkManager(neighbours.AddressTest):
         token = self.service()["token"]
         self.reboot_switch()
         self.assert_recovers(FOUR, SIX, "10.9.0.51", "fd09::51")
+        self.assertEqual(self.service()["token"], token)
+
+    def test_dual_stack_service_stays_in_place_while_all_interfaces_are_set_down(self) -> None:
+        self.add_profiles()
+        self.start_service(f"{FOUR}/24@side,{SIX}/64@side",
+                           health=f"tcp://[{SIX}]:{neighbours.PORT}", retries=3)
+        token = self.service()["token"]
+        for host in self.managers:
+            namespaces.do(f"ip -n {host.link} link set side down")
+        self.assert_stay_unconfigured(self.a, self.b, seconds=THREE_CHECKS_S)
+        for host in self.managers:
+            namespaces.do(f"ip -n {host.link} link set side up")
+        self.assert_recovers(FOUR, SIX)
+        self.assertEqual(self.service()["token"], token)
+
+    def test_service_stays_in_place_while_all_profiles_are_inactive(self) -> None:
+        self.add_profiles()
+        self.start_service(f"{FOUR}@side", health=f"tcp://{FOUR}:{neighbours.PORT}", retries=3)
+        token = self.service()["token"]
+        for manager in self.managers.values():
+            manager.nmcli("connection down ethernet-side")
+        self.assert_stay_unconfigured(self.a, self.b, seconds=THREE_CHECKS_S)
+        for manager in self.managers.values():
+            manager.nmcli("connection up ethernet-side")
+        self.assert_recovers(FOUR)
         self.assertEqual(self.service()["token"], token)
 
     def test_vip_of_the_goose_returns_after_the_switch_has_rebooted(self) -> None:

@@ -68,13 +68,15 @@ std::expected<void, std::string> VipHolder::maintain(const Beat& beat) {
   return {};
 }
 
+/// With a hook, the goose does not move a service away from an interface that has lost its own
+/// address, so the health check must be able to.
 bool VipHolder::is_unplugged() const {
+  const auto is_dead = [this](const VipLink& it) {
+    return it.was_down_recently(host_.now()) || (it.is_withheld() && !has_hook_);
+  };
   const os::AddressCache cache;
-  for (std::size_t i = 0; i < addresses_.size(); ++i) {
-    if (!links_[i].was_down_recently(host_.now()) || os::has_address(addresses_[i], cache))
-      return false;
-  }
-  return !addresses_.empty();
+  const auto is_missing = [&](const os::VirtualAddress& it) { return !os::has_address(it, cache); };
+  return std::ranges::all_of(links_, is_dead) && std::ranges::any_of(addresses_, is_missing);
 }
 
 /// The rules are installed before this machine becomes the holder, so that they do not delay a

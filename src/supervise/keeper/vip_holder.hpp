@@ -35,7 +35,7 @@ class VipHolder {
   /// True if this machine has the addresses, except for any that a VipLink is withholding.
   [[nodiscard]] bool has_addresses() const { return held_since_.has_value(); }
 
-  /// True if all addresses are missing from links that are down, or were down a moment ago.
+  /// True if an address is missing, and every link is down, was just down, or is unconfigured.
   [[nodiscard]] bool is_unplugged() const;
 
   /// Adds or renews the addresses if acquire() was called and enough of the lease remains, and

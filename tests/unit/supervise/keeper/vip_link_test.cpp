@@ -101,7 +101,7 @@ TEST_F(ManagedLink, is_left_alone_while_its_addresses_are_being_removed_one_by_o
   EXPECT_FALSE(is_set());
 }
 
-TEST_F(ManagedLink, counts_as_unplugged_only_while_it_is_down_and_the_address_is_missing) {
+TEST_F(ManagedLink, counts_as_unplugged_from_the_loss_of_its_addresses_until_they_return) {
   begin_turn();
   lose_carrier();
   run_for(2s);
@@ -110,11 +110,30 @@ TEST_F(ManagedLink, counts_as_unplugged_only_while_it_is_down_and_the_address_is
   EXPECT_TRUE(is_unplugged());
   regain_carrier();
   run_for(5s);
+  EXPECT_TRUE(is_unplugged());
+  configure();
+  run_for(1100ms);
+  EXPECT_FALSE(is_unplugged());
+}
+
+TEST_F(ManagedLink, does_not_count_as_unplugged_with_carrier_if_there_is_a_hook) {
+  settings.on_goose = "true";
+  begin_turn_and_lose_link();
+  EXPECT_TRUE(is_unplugged());
+  regain_carrier();
+  run_for(5s);
   EXPECT_FALSE(is_set() || is_unplugged());
 }
 
-TEST_F(ManagedLink, does_not_count_as_unplugged_while_another_address_remains) {
-  settings.addresses.push_back({.text = "10.0.0.6", .interface = "eth1", .is_guarded = true});
+// When an interface is set down, the kernel removes only its IPv6 addresses.
+TEST_F(ManagedLink, counts_as_unplugged_if_it_has_lost_only_one_of_two_addresses) {
+  settings.addresses.push_back({.text = "10.0.0.6", .interface = "eth0", .is_guarded = true});
+  begin_turn_and_lose_link();
+  EXPECT_TRUE(is_unplugged());
+}
+
+TEST_F(ManagedLink, does_not_count_as_unplugged_while_another_link_works) {
+  settings.addresses.push_back({.text = "10.0.0.6", .interface = "reliable", .is_guarded = true});
   begin_turn_and_lose_link();
   EXPECT_FALSE(is_unplugged());
 }
