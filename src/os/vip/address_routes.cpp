@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 
 /// Source: rtnetlink(7); ip-route(8).
@@ -41,6 +42,23 @@ NetlinkRequest request_for_route(std::uint16_t type, std::uint16_t flags,
   made.add(RTA_OIF, if_nametoindex(address.interface.c_str()));
   made.add(RTA_PRIORITY, metric);
   return made;
+}
+
+/// The route to a nearby address that is not on this machine, as other virtual IPs often are.
+std::optional<std::string> route_to_neighbour(const VirtualAddress& address) {
+  for (int bit = 0; bit < 8; ++bit) {
+    std::string neighbour = address.bytes;
+    neighbour.back() = static_cast<char>(neighbour.back() ^ (1 << bit));
+    rtmsg head = head_of(address, address.bytes.size() * 8);
+    head.rtm_scope = RT_SCOPE_UNIVERSE;
+    NetlinkRequest question{RTM_GETROUTE, 0, head};
+    question.add(RTA_DST, std::string_view{neighbour});
+    const auto answer = query(NETLINK_ROUTE, question);
+    if (!answer || answer->empty() || answer->front().size() < sizeof head) break;
+    std::memcpy(&head, answer->front().data(), sizeof head);
+    if (head.rtm_type != RTN_LOCAL) return answer->front();
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -93,16 +111,9 @@ KernelResponse remove_local_route(const VirtualAddress& address) {
 /// Looks up the route to an adjacent address, because the route to the virtual IP itself is local.
 /// If the adjacent address is reached through a gateway, the subnet is not on-link.
 unsigned on_link_interface(const VirtualAddress& address) {
-  std::string neighbour = address.bytes;
-  neighbour.back() = static_cast<char>(neighbour.back() ^ 1);
-  rtmsg head = head_of(address, address.bytes.size() * 8);
-  head.rtm_scope = RT_SCOPE_UNIVERSE;
-  NetlinkRequest question{RTM_GETROUTE, 0, head};
-  question.add(RTA_DST, std::string_view{neighbour});
-  const auto answer = query(NETLINK_ROUTE, question);
-  if (!answer || answer->empty()) return 0;
-  if (!attribute(answer->front(), sizeof(rtmsg), RTA_GATEWAY).empty()) return 0;
-  const std::string_view found = attribute(answer->front(), sizeof(rtmsg), RTA_OIF);
+  const auto route = route_to_neighbour(address);
+  if (!route || !attribute(*route, sizeof(rtmsg), RTA_GATEWAY).empty()) return 0;
+  const std::string_view found = attribute(*route, sizeof(rtmsg), RTA_OIF);
   unsigned index = 0;
   if (found.size() == sizeof index) std::memcpy(&index, found.data(), sizeof index);
   return index;
