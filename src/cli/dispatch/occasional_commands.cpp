@@ -92,8 +92,8 @@ const std::vector<Command> occasional_table{
                 "NODE is a host, an address, a node ID or an ID prefix of at least 4 digits.\n\n"
                 "If the remaining voters could not survive any failure, you are prompted for the "
                 "name of the cluster. In scripts, use --confirm. The exit code is 2 if you do not "
-                "confirm, in which case the node is not removed. Any observer counts as a "
-                "replacement for this purpose, even one that cannot vote.\n\n"
+                "confirm, in which case the node is not removed. Any reachable observer counts as "
+                "a replacement for this purpose, even one that cannot vote.\n\n"
                 "Removing a node does not move the services on its machine, so cordon it first.",
      .options = concat_options({std::array{Opt::confirm}, client_options}),
      .examples = {{"duckduckgoose remove localhost:4003", "Remove the node on port 4003"},

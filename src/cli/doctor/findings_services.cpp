@@ -242,7 +242,7 @@ void find_unreachable_services(const Evidence& it, Findings& found) {
     found.add("vip_trouble", address_or_id(*name.goose),
               "is the active machine for " + name.name +
                   ", but clients cannot reach the service: the link for its virtual IP is down",
-              {"ip -br link", true});
+              {"ip -br address", true});
   }
 }
 
