@@ -8,6 +8,7 @@ import copy
 import http.server
 import json
 import pathlib
+import socket
 import ssl
 import subprocess
 import threading
@@ -35,6 +36,9 @@ def generate_certificate():
 
 
 class FakeApiServer(http.server.ThreadingHTTPServer):
+    # Python can crash if a thread that has used TLS ends while OpenSSL is cleaning up at exit.
+    daemon_threads = False
+
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Request)
         ACCOUNT.mkdir(parents=True, exist_ok=True)
@@ -65,7 +69,23 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         self.failed_watches = []  # The client port of each watch that got status 500.
         self.watchers = set()  # The client ports of the open watches that have sent an event.
         self.before_patch = {}  # Maps a path to a function that runs before its next PATCH.
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        self.connections = []
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def process_request(self, request, client_address):
+        self.connections.append(request)
+        super().process_request(request, client_address)
+
+    def close(self):
+        """Disconnects all clients, and waits for the threads that serve them."""
+        self.shutdown()
+        with self.changed:
+            self.is_away = True
+            self.changed.notify_all()
+        for it in self.connections:
+            with contextlib.suppress(OSError):
+                socket.socket.shutdown(it, socket.SHUT_RDWR)  # Leaves the TLS state to its thread.
+        self.server_close()
 
     def handle_error(self, request, client_address):
         """Suppresses the traceback, because tests kill clients in the middle of a request."""
@@ -124,7 +144,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         with contextlib.suppress(OSError):
             while not self.server.is_away and not self.server.watches_fail:
                 with self.server.changed:
-                    self.server.changed.wait_for(lambda it=seen: self.server.version != it, 1)
+                    self.server.changed.wait_for(
+                        lambda it=seen: self.server.version != it or self.server.is_away, 1)
                     seen, before = self.server.version, seen
                 if seen != before:
                     self.chunk("{}\n")

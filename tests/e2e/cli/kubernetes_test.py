@@ -20,7 +20,11 @@ TOKEN = "duckduckgoose/token"
 class PodTest(RunTest):
     def setUp(self):
         super().setUp()
+        self.start_api_server()
+
+    def start_api_server(self):
         self.api = FakeApiServer()
+        self.addCleanup(self.api.close)
 
     def pod(self, *options, lease="60s"):
         it = self.node(Runner)
@@ -151,7 +155,7 @@ class LeaseTest(PodTest):
         for why, token, forbidden in (("rejected this pod's token", "other", None),
                                       ("is not allowed to patch", "good", "PATCH"),
                                       ("Lease shop/mail does not exist", "good", "PUT")):
-            self.api = FakeApiServer()
+            self.start_api_server()
             self.api.token, self.api.forbidden = token, {(forbidden, LEASE)}
             if forbidden != "PUT":
                 self.api.free_lease()
