@@ -48,6 +48,11 @@ void mark_this_process(std::string_view run_id) {
   setrlimit(RLIMIT_LOCKS, &limit);  // best effort: this might not be permitted
 }
 
+/// An exiting process keeps its children until the kernel has freed its memory.
+bool is_tree_alive(pid_t root) {
+  return is_alive(root) || std::ranges::any_of(children_of(root), is_tree_alive);
+}
+
 }  // namespace
 
 /// Reading a process's environment can block indefinitely while the kernel has its memory locked,
@@ -163,7 +168,11 @@ std::optional<int> Containment::reap(pid_t program) {
 }
 
 bool Containment::has_orphans(const std::vector<pid_t>& known) const {
-  return std::ranges::any_of(other_children(getpid(), known), is_alive);
+  const std::vector<pid_t> children = other_children(getpid(), known);
+  if (children.empty()) return false;
+  // A child that exits during the first look passes its own children on to us.
+  return std::ranges::any_of(children, is_tree_alive) ||
+         std::ranges::any_of(other_children(getpid(), known), is_tree_alive);
 }
 
 std::vector<pid_t> Containment::other_children(pid_t parent,

@@ -95,7 +95,7 @@ class Containment {
   [[nodiscard]] static std::optional<int> reap(pid_t program);
 
   /// True if a program has left an orphan behind: a live child of the caller that is not in `known`
-  /// and did not exist before choose().
+  /// and did not exist before choose(), or a process that is about to become one.
   [[nodiscard]] bool has_orphans(const std::vector<pid_t>& known) const;
   /// True if `program` left processes running when it exited. The kernel has since killed them.
   /// Only ContainLevel::pidns reports this.

@@ -147,11 +147,9 @@ bool WorkloadProcesses::has_orphans(pid_t node) const {
          workload_.containment.left_orphans(last_reaped_);
 }
 
-/// One look can miss a process whose parent is just exiting.
 bool WorkloadProcesses::has_draining_orphans(pid_t node) const {
   if (!workload_.is_foreground || workload_.containment.level() == os::ContainLevel::pidns)
     return false;
-  if (has_orphans(node)) return true;
   return has_orphans(node);
 }
 

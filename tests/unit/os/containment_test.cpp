@@ -118,6 +118,30 @@ TEST_P(Contained, kill_all_kills_daemons_that_outlive_the_program) {
   EXPECT_TRUE(children_of(getpid()).empty());
 }
 
+/// Forks a process that starts a daemon and exits. It has enough memory to make that exit slow.
+pid_t fork_daemon_launcher() {
+  if (const pid_t launcher = fork(); launcher != 0) return launcher;
+  if (fork() == 0) pause();
+  static_cast<void>(mmap(nullptr, std::size_t{16} << 20U, PROT_READ | PROT_WRITE,
+                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0));
+  _exit(0);
+}
+
+TEST_P(Contained, has_orphans_while_the_parent_of_a_daemon_is_exiting) {
+  for (int round = 0; round < 20; ++round) {
+    const pid_t launcher = fork_daemon_launcher();
+    ASSERT_GT(launcher, 0);
+    while (!has_ended(launcher)) ASSERT_TRUE(containment_->has_orphans({})) << round;
+    ASSERT_TRUE(containment_->kill_all(getpid(), 0, timeout));
+  }
+}
+
+TEST_P(Contained, zombie_is_not_an_orphan) {
+  const pid_t program = containment_->start({{"true"}, environment_with({})}).value();
+  wait_until([program] { return has_ended(program); });
+  EXPECT_FALSE(containment_->has_orphans({}));
+}
+
 TEST_P(Contained, kill_all_spares_the_excluded_process) {
   const pid_t spared = fork();
   if (spared == 0) {
