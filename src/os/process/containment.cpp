@@ -1,5 +1,6 @@
 #include "os/process/containment.hpp"
 
+#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -46,6 +47,12 @@ void mark_this_process(std::string_view run_id) {
   if (getrlimit(RLIMIT_LOCKS, &limit) != 0) return;
   limit.rlim_cur = number_of(run_id);
   setrlimit(RLIMIT_LOCKS, &limit);  // best effort: this might not be permitted
+}
+
+void await_event(const Descriptor& event) {
+  eventfd_t count = 0;
+  while (eventfd_read(event.get(), &count) != 0 && errno == EINTR) {
+  }
 }
 
 /// An exiting process keeps its children until the kernel has freed its memory.
@@ -117,7 +124,8 @@ pid_t Containment::living_chooser() const {
   return chooser && !chooser->is_exiting ? chooser_ : 0;
 }
 
-std::expected<pid_t, std::string> Containment::start(const Program& program) const {
+std::expected<pid_t, std::string> Containment::start(
+    const Program& program, const std::function<void(pid_t group)>& before_exec) const {
   shared_->has_started = true;
   Program marked = program;
   set_variable(marked.environment, mark_name, run_id_);
@@ -137,15 +145,23 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
       shared_->left_orphans = first;
     });
   }
+  const Descriptor gate{before_exec ? eventfd(0, EFD_CLOEXEC) : -1};
+  if (before_exec && !gate.is_open()) return std::unexpected(last_error("eventfd"));
   const auto in_group = cgroup_ ? cgroup_->fork_into() : std::nullopt;
   const pid_t child = in_group ? *in_group : fork();
   if (child < 0) return std::unexpected(last_error("fork"));
   if (child > 0) {
     setpgid(child, child);  // also set here, so that the group exists when this returns
+    if (before_exec) {
+      before_exec(child);
+      eventfd_write(gate.get(), 1);
+    }
     return child;
   }
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != starter || !may_start()) _exit(exit_code::not_executable);
+  if (getppid() != starter) _exit(exit_code::not_executable);
+  if (before_exec) await_event(gate);
+  if (!may_start()) _exit(exit_code::not_executable);
   if (cgroup_ && !in_group && !cgroup_->enter()) {
     print_error(last_error("moving the command into its cgroup"));
     _exit(exit_code::not_executable);

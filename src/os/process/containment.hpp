@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -82,7 +83,11 @@ class Containment {
 
   /// Starts `program` as a child of the calling process, and returns its PID. The caller should be
   /// a subreaper: see adopt_orphans(). The error names the system call that failed.
-  [[nodiscard]] std::expected<pid_t, std::string> start(const Program& program) const;
+  ///
+  /// `before_exec` runs in the caller, once the program's process group exists, and the program
+  /// waits for it. With ContainLevel::pidns, that group is unknown, so it is not called.
+  [[nodiscard]] std::expected<pid_t, std::string> start(
+      const Program& program, const std::function<void(pid_t group)>& before_exec = {}) const;
 
   /// Signals the process group of a program from start(). SIGKILL is also sent directly to the main
   /// process, in case it has left the group.

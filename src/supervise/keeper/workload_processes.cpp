@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstddef>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -50,6 +51,9 @@ std::vector<std::string> WorkloadProcesses::argv_of(ProgramKind kind) const {
 std::expected<void, std::string> WorkloadProcesses::start(ProgramKind kind) {
   if (process(kind) != 0) return {};
   const bool is_captured = kind == ProgramKind::health && workload_.health_output;
+  const std::function detect_ctrl_c = [this](pid_t group) {
+    workload_.containment.spare(detector_.emplace(group, workload_.main_args).id());
+  };
   const auto started = workload_.containment.start(
       {.argv = argv_of(kind),
        .environment = os::environment_with(environment_),
@@ -57,14 +61,12 @@ std::expected<void, std::string> WorkloadProcesses::start(ProgramKind kind) {
        .takes_terminal = workload_.is_foreground && os::has_terminal_to_itself(),
        .kill_mode = kind == ProgramKind::command ? workload_.kill_mode : os::KillMode::group,
        .output_fd = is_captured ? workload_.health_output->write_end() : -1,
-       .main_args = workload_.main_args});
+       .main_args = workload_.main_args},
+      workload_.main_args.empty() ? nullptr : detect_ctrl_c);
   if (!started) return std::unexpected{started.error()};
   process(kind) = *started;
   if (kind == ProgramKind::command) last_command_ = *started;
   was_cancelled_ = false;
-  // In a PID namespace, the command's group is not that of the process which we have started.
-  if (!workload_.main_args.empty() && workload_.containment.level() != os::ContainLevel::pidns)
-    workload_.containment.spare(detector_.emplace(*started, workload_.main_args).id());
   return {};
 }
 

@@ -18,8 +18,6 @@ from tests.support.runner_fixture import Runner
 
 # This erases our marks as `su -` does. `--contain sweep` stands in for leaving the control group.
 UNMARKED_WORK = "env -i setsid bash -c 'ulimit -Sx hard; echo $$ >pid; exec sleep 1000'"
-# The process that detects Ctrl-C joins the job's group just after the job has started.
-UNTIL_HELPER = "until helper=$(pgrep -g 0 ddg-terminal); do sleep 0.05; done"
 # The keeper would undo a SIGSTOP. If the system forbids ptrace, the process just keeps running.
 STALL_UNTIL_CTRL_C = """
 import ctypes, signal, sys
@@ -88,13 +86,14 @@ class Success(ServiceJobTest):
         self.assert_cancelled()
 
     def test_ctrl_c_cancels_a_job_that_owns_the_terminal(self) -> None:
-        result = self.in_terminal(f"trap 'exit 0' INT; {UNTIL_HELPER}; {job_idioms.WORK}",
+        result = self.in_terminal(f"trap 'exit 0' INT; {job_idioms.WORK}",
                                   ("working", job_idioms.CTRL_C))
         self.assertEqual(result.codes, [0])
         self.assert_cancelled()
 
     def test_ctrl_c_cancels_a_job_that_exits_before_our_helper_gets_to_run(self) -> None:
-        self.in_terminal(f"{UNTIL_HELPER}; exec {sys.executable} -c '{STALL_UNTIL_CTRL_C}' $helper",
+        self.in_terminal("until helper=$(pgrep -g 0 ddg-terminal); do sleep 0.05; done; "
+                         f"exec {sys.executable} -c '{STALL_UNTIL_CTRL_C}' $helper",
                          ("working", job_idioms.CTRL_C))
         self.assert_cancelled()
 

@@ -94,6 +94,18 @@ TEST_P(Contained, does_not_run_a_program_while_starts_are_forbidden) {
   EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), 7);
 }
 
+TEST(BeforeExec, holds_the_program_back_so_that_its_start_can_still_be_forbidden) {
+  const auto containment = Containment::choose(ContainLevel::sweep, run_id()).value();
+  const auto program = containment.start({{"true"}, environment_with({})}, [&](pid_t group) {
+    EXPECT_TRUE(Containment::has_group(group));
+    wait_until([group] {
+      return has_ended(group) || read_pseudo_file(proc_path(group, "status")).contains("sleeping");
+    });
+    containment.forbid_starts(getpid());
+  });
+  EXPECT_EQ(exit_code_of_child(program.value()), exit_code::not_executable);
+}
+
 TEST_P(Contained, missing_program_exits_with_127_as_in_a_shell) {
   const auto program = containment_->start({{"no-such-program"}, environment_with({})});
   ASSERT_TRUE(program);
