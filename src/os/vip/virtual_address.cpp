@@ -43,32 +43,22 @@ NetlinkRequest request(std::uint16_t type, std::uint16_t flags, const VirtualAdd
   return made;
 }
 
-std::optional<std::vector<std::string>> query_addresses(int family) {
-  ifaddrmsg head{};
-  head.ifa_family = static_cast<std::uint8_t>(family);
-  return query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
-}
-
-ifa_cacheinfo read_times(std::string_view content) {
-  ifa_cacheinfo times{.ifa_prefered = for_ever, .ifa_valid = for_ever, .cstamp = 0, .tstamp = 0};
-  const std::string_view cache_info = attribute(content, sizeof(ifaddrmsg), IFA_CACHEINFO);
-  if (cache_info.size() == sizeof times) std::memcpy(&times, cache_info.data(), sizeof times);
-  return times;
-}
-
 AddressHere read_address(std::string_view content) {
   ifaddrmsg head{};
   std::memcpy(&head, content.data(), std::min(sizeof head, content.size()));
   std::string_view bytes = attribute(content, sizeof head, IFA_LOCAL);
   if (bytes.empty()) bytes = attribute(content, sizeof head, IFA_ADDRESS);
-  const ifa_cacheinfo times = read_times(content);
+  ifa_cacheinfo times{.ifa_prefered = for_ever, .ifa_valid = for_ever, .cstamp = 0, .tstamp = 0};
+  const std::string_view cache_info = attribute(content, sizeof head, IFA_CACHEINFO);
+  if (cache_info.size() == sizeof times) std::memcpy(&times, cache_info.data(), sizeof times);
   const bool is_alone = std::size_t{head.ifa_prefixlen} == bytes.size() * 8;
   return {.bytes = std::string{bytes},
           .interface = head.ifa_index,
           .prefix = head.ifa_prefixlen,
           .is_ours = is_alone && times.ifa_valid != for_ever && times.ifa_prefered == 0,
           .may_be_source =
-              head.ifa_scope == RT_SCOPE_UNIVERSE && (head.ifa_flags & IFA_F_SECONDARY) == 0};
+              head.ifa_scope == RT_SCOPE_UNIVERSE && (head.ifa_flags & IFA_F_SECONDARY) == 0,
+          .created_at = times.cstamp};
 }
 
 /// True if the interface's own IPv4 address was added after the virtual IP. For a route without a
@@ -114,15 +104,12 @@ std::expected<void, std::string> add_or_replace(const VirtualAddress& address,
   return {};
 }
 
-/// When the address was added, in the kernel's units of 10 ms. Renewals do not change this. None:
-/// the address is missing, or the query failed.
+/// None: the address is missing, or the query failed.
 std::optional<std::uint32_t> creation_time(const VirtualAddress& address) {
-  const auto answer = query_addresses(address.family);
-  if (!answer) return std::nullopt;
+  const AddressCache cache;
   const unsigned interface = if_nametoindex(address.interface.c_str());
-  for (const std::string& content : *answer) {
-    const AddressHere it = read_address(content);
-    if (it.bytes == address.bytes && it.interface == interface) return read_times(content).cstamp;
+  for (const AddressHere& it : cache.list(address.family)) {
+    if (it.bytes == address.bytes && it.interface == interface) return it.created_at;
   }
   return std::nullopt;
 }
@@ -213,7 +200,9 @@ const AddressCache::Listing& AddressCache::read(int family) const {
   const auto [entry, is_new] = by_family_.try_emplace(family);
   Listing& listing = entry->second;
   if (!is_new) return listing;
-  const auto answer = query_addresses(family);
+  ifaddrmsg head{};
+  head.ifa_family = static_cast<std::uint8_t>(family);
+  const auto answer = query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
   listing.has_failed = !answer;
   if (answer) std::ranges::transform(*answer, std::back_inserter(listing.all), read_address);
   return listing;
@@ -335,8 +324,7 @@ std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& a
 }
 
 /// Checks ownership on every call, because the request would otherwise put an expiry on an address
-/// that another program has configured permanently. If the link is down, an address that has been
-/// removed since `cache` listed it is not restored.
+/// that another program has configured permanently.
 std::expected<void, std::string> renew_address(const VirtualAddress& address,
                                                std::chrono::seconds lifetime,
                                                const AddressCache& cache) {

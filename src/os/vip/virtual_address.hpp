@@ -38,6 +38,8 @@ struct AddressHere {
   bool is_ours = false;
   /// IPv4 only: true if the kernel can pick this as a source address, regardless of its lifetime.
   bool may_be_source = false;
+  /// When the address was added, in the kernel's units of 10 ms. Renewals do not change this.
+  std::uint32_t created_at = 0;
 };
 
 /// Lets one pass over many virtual IPs list this machine's addresses only once. The list is never
@@ -93,7 +95,8 @@ class AddressCache {
 inline constexpr std::chrono::seconds reset_timeout{5};
 
 /// Adds or renews the address and its route, both expiring after `lifetime`. Fails if the kernel
-/// rejects the request, or if another program has configured the address on this machine.
+/// rejects the request, or if another program has configured the address on this machine. If the
+/// link is down, an address that has been removed since `cache` listed it is not restored.
 [[nodiscard]] std::expected<void, std::string> renew_address(const VirtualAddress& address,
                                                              std::chrono::seconds lifetime,
                                                              const AddressCache& cache = {});

@@ -6,6 +6,7 @@
 #include <string>
 #include <thread>
 
+#include "children.hpp"
 #include "network_namespace.hpp"
 #include "os/clock.hpp"
 #include "os/vip/virtual_address.hpp"
@@ -15,17 +16,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The kernel can take a second to update the state of a link.
-void wait_for_link(const auto& is_ready) {
-  for (const Instant end = now() + 20s; !is_ready() && now() < end;)
-    std::this_thread::sleep_for(10ms);
-}
-
 /// An interface without carrier that has a virtual IP of each family.
 struct Unplugged {
   Unplugged() {
     shell("ip link add dead up type veth peer name switch");
-    wait_for_link([this] { return is_link_down(addresses[0]); });
+    wait_until([this] { return is_link_down(addresses[0]); });
     for (const VirtualAddress& it : addresses) EXPECT_TRUE(renew_address(it, 60s));
   }
   ~Unplugged() { shell("ip link del dead"); }
@@ -96,7 +91,7 @@ TEST(DeadLink, regains_a_removed_address_once_it_has_carrier) {
   in_network_namespace([] {
     const Unplugged link;
     shell("ip link set switch up");
-    wait_for_link([&] { return !is_link_down(link.addresses[0]); });
+    wait_until([&] { return !is_link_down(link.addresses[0]); });
     remove_just_before_renewal(link.addresses[0]);
     EXPECT_TRUE(has_address(link.addresses[0]));
   });
