@@ -45,7 +45,8 @@ pid_t Containment::living_chooser() const {
   return World::the().lives(chooser) ? chooser_ : 0;
 }
 
-std::expected<pid_t, std::string> Containment::start(const Program& program) const {
+std::expected<pid_t, std::string> Containment::start(
+    const Program& program, const std::function<void(pid_t)>& /*before_exec*/) const {
   return World::the().programs.start(program, run_id_, is_forbidden(own_id()));
 }
 
