@@ -27,6 +27,10 @@ signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
 print("working")
 signal.sigwait([signal.SIGINT])
 """
+# A traced process cannot be reaped until its tracer exits, which this one does at the end of input.
+DELAY_REAPING = ("import ctypes, sys; PTRACE_SEIZE = 0x4206; "
+                 "ctypes.CDLL(None).ptrace(PTRACE_SEIZE, int(input()), None, None); "
+                 'open("done", "w"); sys.stdin.read()')
 
 
 def await_scans(job: Runner) -> int:
@@ -96,6 +100,11 @@ class Success(ServiceJobTest):
                          f"exec {sys.executable} -c '{STALL_UNTIL_CTRL_C}' $helper",
                          ("working", job_idioms.CTRL_C))
         self.assert_cancelled()
+
+    def test_a_job_finishes_without_waiting_for_our_helper_to_exit(self) -> None:
+        self.in_terminal(f"until pgrep -g 0 ddg-terminal; do sleep 0.05; done; {UNTIL_DONE}",
+                         line=f"guard ./job | {sys.executable} -c '{DELAY_REAPING}'")
+        self.assertEqual((self.record()["state"], self.notes()), ("succeeded", []))
 
     def assert_survives_ctrl_z(self, options: str = "", guard: str = "guard") -> None:
         pager = "{ head -1; read -r key </dev/tty; touch done; cat; }"
