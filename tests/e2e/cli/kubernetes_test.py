@@ -1,5 +1,6 @@
 """`run --elector kubernetes:`, `--kubernetes-service` and `copy-to` with a fake API server."""
 
+import contextlib
 import os
 import pathlib
 import shutil
@@ -19,12 +20,14 @@ TOKEN = "duckduckgoose/token"
 
 class PodTest(RunTest):
     def setUp(self):
+        # The servers must outlive the pods, whose keepers release the lease before they exit.
+        self.servers = self.enterContext(contextlib.ExitStack())
         super().setUp()
         self.start_api_server()
 
     def start_api_server(self):
         self.api = FakeApiServer()
-        self.addCleanup(self.api.close)
+        self.servers.callback(self.api.close)
 
     def pod(self, *options, lease="60s"):
         it = self.node(Runner)
