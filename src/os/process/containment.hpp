@@ -92,6 +92,9 @@ class Containment {
   /// Signals the process group of a program from start(). SIGKILL is also sent directly to the main
   /// process, in case it has left the group.
   static void signal(pid_t program, int number);
+  /// Kills a running program, its group, and the descendants that have left the group, as those of
+  /// timeout(1) and su(1) do.
+  static void kill_tree(pid_t program);
 
   /// True if a program's process group still has members after the program itself has been reaped.
   [[nodiscard]] static bool has_group(pid_t program);

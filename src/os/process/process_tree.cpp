@@ -23,17 +23,6 @@ std::uint64_t set_entry_of(pid_t id) {
   return it && !it->has_ended ? (it->start_ticks * pid_limit) + static_cast<std::uint64_t>(id) : 0;
 }
 
-/// Walks depth first, so that many subshells cannot hide the programs that they are running.
-std::vector<pid_t> with_descendants(std::vector<pid_t> next, std::size_t limit) {
-  std::vector<pid_t> found;
-  while (!next.empty() && found.size() < limit) {
-    found.push_back(next.back());
-    next.pop_back();
-    for (const pid_t child : children_of(found.back())) next.push_back(child);
-  }
-  return found;
-}
-
 std::string printable_name_of(pid_t process) {
   std::string name = read_pseudo_file(proc_path(process, "comm"));
   if (name.ends_with('\n')) name.pop_back();
@@ -43,6 +32,17 @@ std::string printable_name_of(pid_t process) {
 }
 
 }  // namespace
+
+/// Walks depth first, so that many subshells cannot hide the programs that they are running.
+std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit) {
+  std::vector<pid_t> found;
+  while (!roots.empty() && found.size() < limit) {
+    found.push_back(roots.back());
+    roots.pop_back();
+    for (const pid_t child : children_of(found.back())) roots.push_back(child);
+  }
+  return found;
+}
 
 std::string process_names(std::vector<pid_t> roots) {
   constexpr std::size_t inspected_max =

@@ -14,6 +14,9 @@ namespace duckduckgoose::os {
 
 inline constexpr std::size_t process_names_bytes_max = 64;
 
+/// Lists at most `limit` processes, each before its children.
+[[nodiscard]] std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit);
+
 /// The distinct names of the live processes among `roots` and their descendants, in printable
 /// ASCII: "sh, pg_dump". A list that would exceed `process_names_bytes_max` ends in "...".
 [[nodiscard]] std::string process_names(std::vector<pid_t> roots);

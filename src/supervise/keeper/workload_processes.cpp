@@ -92,7 +92,7 @@ Duration WorkloadProcesses::stop_standby() const {
 
 void WorkloadProcesses::kill_program(ProgramKind kind) const {
   const pid_t running = process(kind);
-  if (running != 0) os::Containment::signal(running, SIGKILL);
+  if (running != 0) os::Containment::kill_tree(running);
 }
 
 void WorkloadProcesses::terminate_all() {

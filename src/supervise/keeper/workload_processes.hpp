@@ -43,7 +43,7 @@ class WorkloadProcesses {
 
   /// Starts a program unless it is already running. The error says why it could not be started.
   [[nodiscard]] std::expected<void, std::string> start(ProgramKind kind);
-  /// Sends SIGKILL to the program and its group.
+  /// Sends SIGKILL to the program, its group and its descendants.
   void kill_program(ProgramKind kind) const;
 
   /// Sends SIGTERM to all running programs, according to their os::KillMode.

@@ -127,6 +127,12 @@ class Hooks(RunTest):
                       lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
         self.assert_says(node, "it timed out and was killed after 2.0 s (DUCK_HEALTH_TIMEOUT)")
 
+    def test_hanging_health_check_is_killed_with_the_processes_that_left_its_group(self):
+        check = f"timeout 1000 sh -c '(sleep 1000 & echo check $! >>{self.book}); sleep 1000' | cat"
+        self.run_one("--health", check, "--start-timeout", "10m")
+        pid = int(self.until_line("check ").split()[1])
+        harness.until("the process that the check started has been killed", lambda: not alive(pid))
+
     def test_health_check_timeout_is_configurable(self):
         patient = self.run_one("--health", self.hook("sleep 2.5; echo well >>$BOOK"),
                                DUCK_HEALTH_TIMEOUT=harness.LONG)
