@@ -6,6 +6,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <cstdlib>
 #include <string>
@@ -18,17 +19,30 @@
 namespace duckduckgoose::os {
 namespace {
 
-/// Sets the flag before it takes the signal, so that finish() always sees one of the two. A SIGINT
-/// from a process, such as `timeout -s INT`, is part of the program's own work.
-void await_ctrl_c(std::atomic<bool>& was_interrupted) {
+pollfd watch_signal(int number) {
   sigset_t set;
   sigemptyset(&set);
-  sigaddset(&set, SIGINT);
-  pollfd signals{.fd = signalfd(-1, &set, 0), .events = POLLIN, .revents = 0};
-  while (!was_interrupted && poll(&signals, 1, -1) > 0) {
+  sigaddset(&set, number);
+  // A pending SIGTSTP can vanish before it is read, because SIGCONT discards it.
+  return {.fd = signalfd(-1, &set, SFD_NONBLOCK), .events = POLLIN, .revents = 0};
+}
+
+/// Takes the pending signal, and returns true if the terminal sent it. A signal from a process,
+/// such as `timeout -s INT`, is part of the program's own work.
+bool take_terminal_signal(const pollfd& source) {
+  signalfd_siginfo signal{};
+  return read(source.fd, &signal, sizeof signal) > 0 && signal.ssi_code == SI_KERNEL;
+}
+
+/// Sets the flag before it takes SIGINT, so that finish() always sees one of the two.
+void await_ctrl_c(std::atomic<bool>& was_interrupted) {
+  std::array sources{watch_signal(SIGINT), watch_signal(SIGTSTP)};
+  const auto& [ctrl_c, ctrl_z] = sources;
+  while (!was_interrupted && poll(sources.data(), sources.size(), -1) > 0) {
+    if (take_terminal_signal(ctrl_z)) kill(0, SIGCONT);
+    if (ctrl_c.revents == 0) continue;
     was_interrupted = true;
-    signalfd_siginfo signal{};
-    was_interrupted = read(signals.fd, &signal, sizeof signal) > 0 && signal.ssi_code == SI_KERNEL;
+    was_interrupted = take_terminal_signal(ctrl_c);
   }
 }
 

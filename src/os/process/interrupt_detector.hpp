@@ -12,7 +12,8 @@ namespace duckduckgoose::os {
 
 /// An idle child process that joins a program's process group in order to notice Ctrl-C. The
 /// terminal signals only its foreground group, so a program that traps SIGINT and exits with 0
-/// would otherwise seem to have finished its work.
+/// would otherwise seem to have finished its work. It also undoes Ctrl-Z, which the caller cannot
+/// notice if it stops only the program's children.
 class InterruptDetector {
  public:
   /// Forks the process, unless the caller has no terminal. `main_args` is main()'s argv.

@@ -106,6 +106,11 @@ class Success(ServiceJobTest):
                          line=f"guard ./job | {sys.executable} -c '{DELAY_REAPING}'")
         self.assertEqual((self.record()["state"], self.notes()), ("succeeded", []))
 
+    def test_ctrl_z_does_not_hang_a_job_if_it_stops_only_a_child_process(self) -> None:
+        self.in_terminal("trap : TSTP; sh -c 'echo working; read -r key'; true",
+                         ("working", job_idioms.CTRL_Z), ("^Z", "q\n"))
+        self.assertEqual(self.record()["state"], "succeeded")
+
     def assert_survives_ctrl_z(self, options: str = "", guard: str = "guard") -> None:
         pager = "{ head -1; read -r key </dev/tty; touch done; cat; }"
         result = self.in_terminal(f"echo working; {UNTIL_DONE}; echo finished",
