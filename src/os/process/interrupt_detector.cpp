@@ -35,14 +35,15 @@ bool take_terminal_signal(const pollfd& source) {
 }
 
 /// Sets the flag before it takes SIGINT, so that finish() always sees one of the two.
-void await_ctrl_c(std::atomic<bool>& was_interrupted) {
+void handle_terminal_signals(std::atomic<bool>& was_interrupted) {
   std::array sources{watch_signal(SIGINT), watch_signal(SIGTSTP)};
-  const auto& [ctrl_c, ctrl_z] = sources;
-  while (!was_interrupted && poll(sources.data(), sources.size(), -1) > 0) {
+  auto& [ctrl_c, ctrl_z] = sources;
+  while (poll(sources.data(), sources.size(), -1) > 0) {
     if (take_terminal_signal(ctrl_z)) kill(0, SIGCONT);
     if (ctrl_c.revents == 0) continue;
     was_interrupted = true;
     was_interrupted = take_terminal_signal(ctrl_c);
+    if (was_interrupted) ctrl_c.fd = -1;  // A later SIGINT from a process must not clear the flag.
   }
 }
 
@@ -70,7 +71,7 @@ InterruptDetector::InterruptDetector(pid_t group, std::span<char* const> main_ar
     set_bare_title("ddg-terminal", main_args);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     closefrom(0);
-    if (getppid() == parent) await_ctrl_c(*was_interrupted_);
+    if (getppid() == parent) handle_terminal_signals(*was_interrupted_);
     _exit(0);
   }
   pthread_sigmask(SIG_SETMASK, &previous, nullptr);

@@ -111,6 +111,14 @@ class Success(ServiceJobTest):
                          ("working", job_idioms.CTRL_Z), ("^Z", "q\n"))
         self.assertEqual(self.record()["state"], "succeeded")
 
+    def test_a_job_that_survives_ctrl_c_stays_cancelled_and_survives_ctrl_z(self) -> None:
+        self.in_terminal("trap : INT TSTP; echo working | cat - /dev/tty; "
+                         "sh -c 'echo cleaning; read -r key'; kill -INT 0; "
+                         "sh -c 'echo finishing; read -r key'; true",
+                         ("working", job_idioms.CTRL_C),
+                         ("cleaning", job_idioms.CTRL_Z), ("^Z", "q\n"), ("finishing", "q\n"))
+        self.assert_cancelled()
+
     def assert_survives_ctrl_z(self, options: str = "", guard: str = "guard") -> None:
         pager = "{ head -1; read -r key </dev/tty; touch done; cat; }"
         result = self.in_terminal(f"echo working; {UNTIL_DONE}; echo finished",
