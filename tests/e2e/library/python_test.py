@@ -39,8 +39,10 @@ class MemoryTest(unittest.TestCase):
     def output_of(self, program):
         variables = {"LD_LIBRARY_PATH": str(LIBRARY.parent), "PYTHONPATH": str(MODULES),
                      "PYTHONWARNINGS": "ignore:This process"}  # Python 3.12 warns about fork()
-        done = subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], text=True,
-                              env=os.environ | variables, timeout=LIMIT, check=False,
+        # If the program times out, SIGABRT makes it print where it was.
+        python = ["timeout", "--signal=ABRT", str(LIMIT), sys.executable, "-B", "-Xfaulthandler"]
+        done = subprocess.run([*python, "-c", textwrap.dedent(program)], text=True,
+                              env=os.environ | variables, timeout=2 * LIMIT, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, 0, done.stdout)
         return done.stdout.strip()
