@@ -55,9 +55,12 @@ void await_event(const Descriptor& event) {
   }
 }
 
-/// An exiting process keeps its children until the kernel has freed its memory.
+/// An exiting process keeps its children until the kernel has freed its memory. Meanwhile, they
+/// can pass from one of its threads to another.
 bool is_tree_alive(pid_t root) {
-  return is_alive(root) || std::ranges::any_of(children_of(root), is_tree_alive);
+  return is_alive(root) || std::ranges::any_of(threads_of(root), [](pid_t thread) {
+           return std::ranges::any_of(children_of(thread), is_tree_alive);
+         });
 }
 
 }  // namespace
