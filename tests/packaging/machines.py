@@ -146,9 +146,11 @@ class Machine:
 
     def call(self, text):
         """Runs a script as root in the package directory. Returns its exit code and output."""
+        # A shutdown briefly stops every process. If nsenter were the parent, it would then stop
+        # itself and never reap the script, which blocks the shutdown. So timeout(1) forks instead.
         done = subprocess.run(
-            ["nsenter", f"--target={self.first_process()}", "--all", "env", "-i",
-             "--chdir=/shared/package",
+            ["nsenter", f"--target={self.first_process()}", "--all", "--no-fork",
+             "timeout", "--foreground", "0", "env", "-i", "--chdir=/shared/package",
              "PATH=/shared/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
              "bash", "-euc", text],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
