@@ -262,10 +262,15 @@ bool Containment::kill(pid_t starter, pid_t except) const {
   const auto seen = starter != 0 ? try_children_of(starter) : try_all_processes();
   if (!seen) return true;
   bool is_any = is_in_group || is_in_service;
-  for (const pid_t it : *seen) {
+  // A frozen starter accumulates zombies. Begin with its newest child, which could otherwise fork
+  // and exit while we inspect them.
+  std::vector<pid_t> targets = *seen;
+  if (starter != 0) std::ranges::reverse(targets);
+  for (const pid_t it : targets) {
     if (it != except && kill_if_ours(it, starter)) is_any = true;
   }
-  return is_any;
+  // A child that exited during the sweep might have left a successor.
+  return is_any || (starter != 0 && try_children_of(starter) != seen);
 }
 
 /// Opens the process before inspecting it, because with thousands of processes the PID could

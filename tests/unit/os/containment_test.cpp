@@ -1,6 +1,7 @@
 #include "os/process/containment.hpp"
 
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -8,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <thread>
 #include <tuple>
 #include <vector>
 
@@ -318,6 +320,39 @@ TEST(Containment, kills_all_contained_processes_even_while_its_creator_is_exitin
   EXPECT_EQ(are_dead.wait(), 'y');
   for (const pid_t it : children_of(getpid())) ::kill(it, SIGKILL);
   reap_children();
+}
+
+/// Leaves hundreds of zombies, writes a byte to `tell`, and then moves to a new PID every 2 ms.
+[[noreturn]] void keep_forking(int tell) {
+  constexpr int zombies = 500;
+  for (int i = 0; i < zombies; ++i) {
+    if (fork() == 0) _exit(0);
+  }
+  for (int generation = 0; generation < 10'000 && fork() == 0; ++generation) {
+    if (generation == 10 && write(tell, "x", 1) != 1) break;
+    std::this_thread::sleep_for(2ms);
+  }
+  _exit(0);
+}
+
+// The test plays a frozen keeper, which adopts orphans but does not reap them.
+TEST(Containment, kills_a_process_that_keeps_forking_among_the_zombies_of_a_frozen_keeper) {
+  adopt_orphans();
+  const auto containment = Containment::choose(ContainLevel::sweep, run_id()).value();
+  int ends[2] = {-1, -1};
+  ASSERT_EQ(pipe(ends), 0);
+  const Descriptor reader{ends[0]};
+  if (fork() == 0) keep_forking(ends[1]);
+  close(ends[1]);
+  char byte = 0;
+  EXPECT_EQ(read_from_child(reader.get(), &byte, 1), 1);
+
+  const pid_t node = fork();
+  if (node == 0) _exit(containment.kill_all_as_child(timeout) ? 0 : 1);
+  EXPECT_EQ(exit_code_of_child(node), 0);
+  pollfd hangup{.fd = reader.get(), .events = POLLHUP, .revents = 0};
+  EXPECT_EQ(poll(&hangup, 1, 0), 1) << "expected every process that held the pipe to be dead";
+  EXPECT_TRUE(containment.kill_all(getpid(), 0, timeout));
 }
 
 TEST(Containment, level_names_round_trip) {
