@@ -28,6 +28,7 @@ x-runner: &runner
 x-application: &application
   image: "REPLACE: your image"
   restart: always
+  stop_grace_period: 30s  # Must cover your longest call (WORK_MS) or whole batch, and the rest of the shutdown.
 
 services:
   # Three named services instead of `replicas: 3`, because each node needs a stable name and its own volume.

@@ -1,9 +1,12 @@
 # Gives clients one address: the Service `mail` routes to the pod that runs your application. That pod writes
 # its IP address to the EndpointSlice `mail`.
 #
+# The sidecar manifests already have a Service `mail` for all replicas, which this one would replace. If you use one of
+# them, first change the Service's name and the role's resourceNames below to `mail-leader`.
+#
 # 1. Apply kubernetes-account.yml and this file.
 # 2. In the manifest for the pods, uncomment DUCK_KUBERNETES_SERVICE and set your application's port there. In
-#    kubernetes.yml, also uncomment serviceAccountName.
+#    kubernetes.yml and kubernetes-sidecar-node.yml, also uncomment serviceAccountName.
 # 3. Apply that manifest.
 
 apiVersion: v1

@@ -21,6 +21,7 @@ spec:
     metadata: {labels: {app: mail}}
     spec:
       serviceAccountName: mail
+      # Must cover your longest call (WORK_MS) or whole batch, and the rest of your application's shutdown.
       # The sidecar stops after your application, and needs up to 7 s of this time to release the Lease.
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -46,10 +47,12 @@ spec:
             - {name: DUCK_LEASE, value: 15s}
             - {name: DUCK_PROBE_PORT, value: "4001"}  # Serves holds and /metrics.
             # The leader hands over if DUCK_HEALTH fails, and a pod can win the Lease only while DUCK_READY passes.
-            # The URL must fail as soon as your application gets SIGTERM, because the sidecar gets no signal yet.
+            # After SIGTERM, your application must finish its work in progress and then make the URL fail, because the
+            # sidecar gets no signal yet.
             - {name: DUCK_HEALTH, value: "http://127.0.0.1:8080/healthz"}
             - {name: DUCK_READY, value: "http://127.0.0.1:8080/healthz"}
             - {name: DUCK_HEALTH_INTERVAL, value: 1s}
+            # - {name: DUCK_KUBERNETES_SERVICE, value: "mail-leader:8080"}  # See kubernetes-service.yml.
           ports: [{name: duck, containerPort: 4001}]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
           resources: {requests: {cpu: 50m, memory: 32Mi}, limits: {memory: 64Mi}}

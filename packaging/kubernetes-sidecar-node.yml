@@ -47,6 +47,8 @@ spec:
   template:
     metadata: {labels: {app: mail}}
     spec:
+      # serviceAccountName: mail  # See kubernetes-service.yml.
+      # Must cover your longest call (WORK_MS) or whole batch, and the rest of your application's shutdown.
       # The sidecars stop after your application, and need a few seconds of this time to hand over.
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -89,13 +91,15 @@ spec:
           image: "REPLACE: the duckduckgoose image"
           restartPolicy: Always
           # The leader hands over if --health fails, and a pod can become the leader only while --ready passes.
-          # The URL must fail as soon as your application gets SIGTERM, because the sidecars get no signal yet.
+          # After SIGTERM, your application must finish its work in progress and then make the URL fail, because the
+          # sidecars get no signal yet.
           args:
             - run
             - --name=mail
             - --health=http://127.0.0.1:8080/healthz
             - --ready=http://127.0.0.1:8080/healthz
             - --health-interval=1s
+          # env: [{name: DUCK_KUBERNETES_SERVICE, value: "mail-leader:8080"}]  # See kubernetes-service.yml.
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
           resources: {requests: {cpu: 50m, memory: 32Mi}, limits: {memory: 64Mi}}
           volumeMounts:

@@ -13,6 +13,8 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -21,53 +23,89 @@ var (
 	port      = env("PORT", "8080")
 	statusURL = env("STATUS_URL", "http://127.0.0.1:4001/names/mail/status")
 	mailURL   = env("MAIL_URL", "http://127.0.0.1:"+port+"/") // A stand-in for your mail API.
-	hold      = millis(env("HOLD_MS", "500"))                 // Enough for one piece of work.
+	hold      = millis(env("HOLD_MS", "500"))                 // Enough for the sidecar to respond.
 	period    = millis(env("PERIOD_MS", "1000"))              // The pause between two pieces.
+
+	// The longest piece of work. It must be the same on all replicas.
+	workTime = millis(env("WORK_MS", "5000"))
 )
 
 const drainTime = 5 * time.Second
 
-// whileLeader calls work periodically while this replica is the leader, until stop is done. No
-// other replica works during a hold, so each call must end when its context is done.
+// turn has the token of the last hold, and the time from which that token permits work.
+var turn struct {
+	sync.Mutex
+	token   int64
+	readyAt time.Time
+}
+
+// askToWork returns a fencing token and a deadline that is at least workTime away. No other replica
+// works before the deadline. If ok is false, this replica must not begin any work. The factors 5/4
+// and 9/10 allow for clock drift: see docs/safety.md.
+func askToWork() (token int64, deadline time.Time, ok bool) {
+	askedAt := time.Now() // The hold counts from before the request, on the monotonic clock.
+	token, heldFor, err := askForHold()
+	if err != nil {
+		warn(err)
+	}
+	if err != nil || heldFor == 0 {
+		return 0, time.Time{}, false
+	}
+	turn.Lock()
+	defer turn.Unlock()
+	if token != turn.token {
+		wait := workTime * 5 / 4
+		turn.token, turn.readyAt = token, time.Now().Add(wait)
+		log.Printf("waiting %d ms for the previous leader's work to finish", wait.Milliseconds())
+	}
+	deadline = askedAt.Add(heldFor*9/10 + workTime)
+	if askedAt.Before(turn.readyAt) || time.Until(deadline) < workTime {
+		return 0, time.Time{}, false
+	}
+	return token, deadline, true
+}
+
+// whileLeader calls work periodically while this replica is the leader. Once stop is done, it
+// finishes the call in progress and returns.
 func whileLeader(stop context.Context, work func(context.Context, int64) error) {
 	for stop.Err() == nil {
-		token, until, err := askForHold()
-		if err == nil && time.Now().Before(until) {
-			held, cancel := context.WithDeadline(context.Background(), until)
-			err = work(held, token)
+		pause := period
+		if token, deadline, ok := askToWork(); ok && stop.Err() == nil {
+			ctx, cancel := context.WithDeadline(context.Background(), deadline)
+			if err := work(ctx, token); err != nil {
+				warn(err)
+			}
 			cancel()
-		}
-		if err != nil {
-			warn(err)
+		} else if pause > time.Second {
+			pause = time.Second
 		}
 		select {
 		case <-stop.Done():
-		case <-time.After(period):
+		case <-time.After(pause):
 		}
 	}
 }
 
-// askForHold returns the fencing token and the end of the hold, which has already passed unless
-// this replica is the leader. A handover waits for the hold, so ask for no more than you need.
-func askForHold() (token int64, until time.Time, err error) {
-	askedAt := time.Now() // The hold counts from before the request, on the monotonic clock.
+// askForHold returns the fencing token and the length of the hold, which is 0 unless this replica
+// is the leader.
+func askForHold() (token int64, heldFor time.Duration, err error) {
 	client := http.Client{Timeout: hold}
 	body, err := bodyOf(client.Get(fmt.Sprintf("%s?hold=%d", statusURL, hold.Milliseconds())))
 	if err != nil {
-		return 0, askedAt, err
+		return 0, 0, err
 	}
 	var status struct {
 		Token     int64 `json:"token"`
 		HeldForMs int64 `json:"held_for_ms"`
 	}
 	err = json.Unmarshal(body, &status)
-	return status.Token, askedAt.Add(time.Duration(status.HeldForMs) * time.Millisecond), err
+	return status.Token, time.Duration(status.HeldForMs) * time.Millisecond, err
 }
 
-// sendOneMail is one short piece of work. The fencing token lets the receiver reject a request
-// that arrives late.
-func sendOneMail(held context.Context, token int64) error {
-	request, err := http.NewRequestWithContext(held, http.MethodPost, mailURL, nil)
+// sendOneMail is one piece of work, which must end by the context's deadline. The fencing token
+// lets the receiver reject a request that arrives late.
+func sendOneMail(ctx context.Context, token int64) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, mailURL, nil)
 	if err != nil {
 		return err
 	}
@@ -80,14 +118,15 @@ func sendOneMail(held context.Context, token int64) error {
 }
 
 func main() {
-	draining, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	var isDraining atomic.Bool
+	stop, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "Hello from every replica")
 	})
 	// /healthz says nothing about the election, so a replica keeps serving without its sidecar.
 	http.HandleFunc("/healthz", func(w http.ResponseWriter, _ *http.Request) {
-		if draining.Err() != nil {
+		if isDraining.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
@@ -98,23 +137,26 @@ func main() {
 		}
 	}()
 
-	// Fail /healthz first, so that the sidecar hands over and load balancers stop sending requests.
-	stop, stopNow := context.WithCancel(context.Background())
-	go func() {
-		<-draining.Done()
-		time.AfterFunc(drainTime, stopNow)
-	}()
-
 	whileLeader(stop, sendOneMail)
+
+	// Fail /healthz only after the work has finished, because the sidecar then hands over, which
+	// would cut a batch short. Keep serving until load balancers have noticed too.
+	isDraining.Store(true)
+	time.Sleep(drainTime)
 	server.Shutdown(context.Background())
 }
 
-var quietUntil time.Time
+var quiet struct {
+	sync.Mutex
+	until time.Time
+}
 
 // warn logs at most one line every 10 s, because the loop keeps failing while the sidecar is down.
 func warn(err error) {
-	if time.Now().After(quietUntil) {
-		quietUntil = time.Now().Add(10 * time.Second)
+	quiet.Lock()
+	defer quiet.Unlock()
+	if time.Now().After(quiet.until) {
+		quiet.until = time.Now().Add(10 * time.Second)
 		log.Println("cannot send mail:", err)
 	}
 }

@@ -11,32 +11,58 @@ const env = process.env;
 const PORT = env.PORT ?? 8080;
 const STATUS_URL = env.STATUS_URL ?? "http://127.0.0.1:4001/names/mail/status";
 const MAIL_URL = env.MAIL_URL ?? `http://127.0.0.1:${PORT}/`; // A stand-in for your mail API.
-const HOLD_MS = Number(env.HOLD_MS ?? 500); // Enough for one piece of work.
+const WORK_MS = Number(env.WORK_MS ?? 5000); // The longest piece of work, the same on all replicas.
+const HOLD_MS = Number(env.HOLD_MS ?? 500); // Enough for the sidecar to respond.
 const PERIOD_MS = Number(env.PERIOD_MS ?? 1000); // The pause between two pieces.
+const POLL_MS = Math.min(PERIOD_MS, 1000);
 const DRAIN_MS = 5000;
 
-// Calls `work` periodically while this replica is the leader, until `stop` is aborted. No other
-// replica works during a hold, so each call must end when its signal is aborted. A handover waits
-// for the hold, so ask for no more than you need.
+// askToWork() returns a fencing token and a deadline that is at least WORK_MS away, or null if this
+// replica must not begin any work. No other replica works until performance.now() reaches the
+// deadline. The factors 1.25 and 0.9 allow for clock drift: see docs/safety.md.
+let lastToken, readyAt;
+async function askToWork() {
+  try {
+    const askedAt = performance.now(); // The hold counts from before the request.
+    const signal = AbortSignal.timeout(HOLD_MS);
+    const response = await fetch(`${STATUS_URL}?hold=${HOLD_MS}`, { signal });
+    if (!response.ok) throw new Error(await response.text());
+    const { token, held_for_ms } = await response.json();
+    if (!held_for_ms) return null; // This replica is not the leader.
+    if (token !== lastToken) {
+      lastToken = token;
+      readyAt = performance.now() + 1.25 * WORK_MS;
+      console.log(`waiting ${1.25 * WORK_MS} ms for the previous leader's work to finish`);
+    }
+    const deadline = askedAt + 0.9 * held_for_ms + WORK_MS;
+    if (askedAt >= readyAt && deadline - performance.now() >= WORK_MS) return { token, deadline };
+  } catch (error) {
+    warn(error);
+  }
+  return null;
+}
+
+// Calls `work` periodically while this replica is the leader. Once `stop` is aborted, it finishes
+// the call in progress and returns.
 async function whileLeader(work, stop) {
   while (!stop.aborted) {
+    const permit = await askToWork();
     try {
-      const askedAt = performance.now(); // The hold counts from before the request.
-      const signal = AbortSignal.timeout(HOLD_MS);
-      const response = await fetch(`${STATUS_URL}?hold=${HOLD_MS}`, { signal });
-      if (!response.ok) throw new Error(await response.text());
-      const { token, held_for_ms } = await response.json(); // held_for_ms is 0 on other replicas.
-      const leftMs = Math.floor(askedAt + held_for_ms - performance.now());
-      if (leftMs > 0) await work(token, AbortSignal.timeout(leftMs));
+      if (permit && !stop.aborted) {
+        const signal = AbortSignal.timeout(Math.floor(permit.deadline - performance.now()));
+        await work(permit.token, signal, permit.deadline);
+      }
     } catch (error) {
       warn(error);
     }
-    await sleep(PERIOD_MS, null, { signal: stop }).catch(() => {});
+    await sleep(permit ? PERIOD_MS : POLL_MS, null, { signal: stop }).catch(() => {});
   }
 }
 
-// One short piece of work. The fencing token lets the receiver reject a request that arrives late.
-async function sendOneMail(token, signal) {
+// One piece of work, which must end by the deadline. The signal cannot fire during synchronous
+// code, so such code must compare performance.now() with the deadline instead. The fencing token
+// lets the receiver reject a request that arrives late.
+async function sendOneMail(token, signal, deadline) {
   const headers = { "Fencing-Token": token };
   const response = await fetch(MAIL_URL, { method: "POST", headers, signal });
   await response.text();
@@ -61,10 +87,11 @@ const server = http.createServer((request, response) => {
 server.listen(PORT);
 
 const stop = new AbortController();
-whileLeader(sendOneMail, stop.signal).then(() => server.close());
+process.once("SIGTERM", () => stop.abort());
 
-// Fail /healthz first, so that the sidecar hands over and load balancers stop sending requests.
-process.once("SIGTERM", () => {
+// Fail /healthz only after the work has finished, because the sidecar then hands over, which would
+// cut a batch short. Keep serving until load balancers have noticed too.
+whileLeader(sendOneMail, stop.signal).then(() => {
   isDraining = true;
-  setTimeout(() => stop.abort(), DRAIN_MS);
+  setTimeout(() => server.close(), DRAIN_MS);
 });

@@ -9,10 +9,12 @@ import http.server
 import json
 import pathlib
 import queue
+import re
 import select
 import shutil
 import signal
 import subprocess
+import tempfile
 import threading
 import time
 import unittest
@@ -29,8 +31,10 @@ EXAMPLES = ROOT / "examples/http"
 # A partition cuts a machine off from the lower half of the network, which has the other machines
 # and the store. The mail API stays reachable, or it could not see an overlap.
 LOWER_HALF, STORE_HOST, MAIL_HOST = "10.0.0.0/25", "10.0.0.100", "10.0.0.254"
-# The hold is much longer than a piece of work, so that the work ends in time on a busy machine.
-WORK_S, HOLD_MS, LEASE = 0.1, 2000, "8s"
+# The hold is much longer than a quick call, so that the call ends in time on a busy machine.
+QUICK_CALL_S, WORK_MS, HOLD_MS = 0.1, 400, 2000
+LEASE_S = 2 * harness.PROMISE_S  # The store's lease is as long as a service's lease with nodes.
+ENDLESS_S = 10 * harness.LIMIT
 
 
 class Server(http.server.ThreadingHTTPServer):
@@ -69,15 +73,17 @@ class MailApi(Observer):
 
     def __init__(self):
         super().__init__()
-        self.work_s = WORK_S
-        self.lines, self.aborted, self._looked_at = [], [], 0
+        self.call_s = QUICK_CALL_S  # A change also applies to the calls in progress.
+        self.lines, self.finished, self.aborted, self._looked_at = [], [], [], 0
 
     def respond(self, request):
         token, host = int(request.headers["Fencing-Token"]), request.client_address[0]
         self.lines.append(overlap.Line(token, host, 0, "start", time.monotonic_ns()))
-        if request.is_aborted_within(self.work_s):
-            self.aborted.append(token)
-        self.lines.append(overlap.Line(token, host, 0, "beat", time.monotonic_ns()))
+        began, is_aborted = time.monotonic(), False
+        while not is_aborted and time.monotonic() < began + self.call_s:
+            is_aborted = request.is_aborted_within(QUICK_CALL_S)
+            self.lines.append(overlap.Line(token, host, 0, "beat", time.monotonic_ns()))
+        (self.aborted if is_aborted else self.finished).append(token)
         return 200, ""
 
     def look(self):
@@ -87,15 +93,25 @@ class MailApi(Observer):
     def violations(self):
         return overlap.check(self.lines[:])
 
+    def starts(self):
+        return [it for it in self.lines[:] if it.kind == "start"]
+
     def tokens(self):
-        return [it.token for it in self.lines[:] if it.kind == "start"]
+        return [it.token for it in self.starts()]
 
 
 @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
 class JavaScript:
-    @staticmethod
-    def command():
-        return ["node", EXAMPLES / "worker.js"]
+    script = EXAMPLES / "worker.js"
+
+    def command(self):
+        return ["node", self.script]
+
+    def edit_script(self, old, new):
+        source = JavaScript.script.read_text()
+        self.assertIn(old, source)
+        self.script = pathlib.Path(self.folder, "worker.js")
+        self.script.write_text(source.replace(old, new))
 
 
 @unittest.skipUnless(shutil.which("go"), "there is no Go")
@@ -109,14 +125,33 @@ class Go:
         return [program]
 
 
+@unittest.skipUnless(shutil.which("javac"), "there is no JDK")
+class Java:
+    code_after_sigterm = 128 + signal.SIGTERM
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.classes = cls.enterClassContext(tempfile.TemporaryDirectory())
+        subprocess.run(["javac", "--release", "17", "-d", cls.classes, EXAMPLES / "Worker.java"],
+                       check=True)
+
+    def command(self):
+        # These options save processor time, and leave no file behind if the JVM is killed.
+        return ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", self.classes,
+                "Worker"]
+
+
 class ExampleTest(harness.ClusterTest):
+    work_ms, code_after_sigterm = WORK_MS, 0
+
     def setUp(self):
         super().setUp()
         self.mail = self.enterContext(MailApi())
         self.mail_url = self.enterContext(Server(self.mail.respond)).url
 
     def start_example(self, application, status_url, **variables):
-        variables = {"HOLD_MS": HOLD_MS, "PERIOD_MS": 10} | variables
+        variables = {"WORK_MS": self.work_ms, "HOLD_MS": HOLD_MS, "PERIOD_MS": 10} | variables
         application.start_as(self.command(), PORT=application.port, STATUS_URL=status_url,
                              MAIL_URL=self.mail_url, **variables)
         until_probe(application, "/healthz", 200)
@@ -127,7 +162,8 @@ class Loop:
     """One replica, whose sidecar is a fake that sends the responses that the test gives it."""
 
     def start(self, *responses, **variables):
-        """Each response is a function of the request. After the last one, the replica is a duck."""
+        """Each response is a function of the request. After the last, the replica is a duck."""
+        variables = {"HOLD_MS": 1000 * ENDLESS_S} | variables
         self.responses, self.asked = queue.SimpleQueue(), []
         for it in responses:
             self.responses.put(it)
@@ -148,20 +184,51 @@ class Loop:
             return 200, json.dumps({"mode": "goose", "token": token, "held_for_ms": held_for_ms})
         return respond
 
+    def new_turn(self, token):
+        """The responses that take the replica through its wait. Neither of them permits work."""
+        return self.hold(token), self.hold(token, 0, delay_s=1.3 * self.work_ms / 1000)
+
     def until_asked(self, times):
         until(f"the replica has asked for {times} holds", lambda: len(self.asked) >= times)
 
-    def test_works_only_within_a_hold_that_counts_from_before_the_request(self):
+    def tokens_after(self, *responses, **variables):
+        self.start(*responses, **variables)
+        self.until_asked(len(responses) + 1)
+        return self.mail.tokens()
+
+    def test_begins_only_within_nine_tenths_of_a_hold_that_counts_from_before_the_request(self):
         token = 2**53 - 1
-        self.start(self.hold(1, 0), self.hold(2, 200, delay_s=0.2), self.hold(token),
-                   HOLD_MS=50_000)
-        self.until_asked(6)
-        self.assertEqual(self.mail.tokens(), [token])
+        tokens = self.tokens_after(*self.new_turn(1), self.hold(1, 0),
+                                   self.hold(1, 2000, delay_s=1.81),
+                                   *self.new_turn(token), self.hold(token), HOLD_MS=50_000)
+        self.assertEqual(tokens, [token])
         self.assertEqual(set(self.asked), {"/?hold=50000"})
 
-    def test_aborts_the_work_when_the_granted_hold_runs_out(self):
-        self.mail.work_s = 2 * harness.LIMIT
-        self.start(*[self.hold(1, 300)] * 200, HOLD_MS=2000 * harness.LIMIT)
+    def test_waits_from_the_arrival_of_the_first_hold(self):
+        sent_at = []
+
+        def late_hold(request):
+            response = self.hold(1, delay_s=1)(request)
+            sent_at.append(time.monotonic_ns())
+            return response
+        replica = self.start(self.hold(1, 0), late_hold, *[self.hold(1)] * 500, WORK_MS=2000)
+        first = until("the replica works", self.mail.starts)[0]
+        # Java's clock is rounded down to a millisecond.
+        self.assertGreaterEqual((first.at - sent_at[0]) / 1e6, 2500 - 1)
+        self.assertEqual(replica.words().count("waiting 2500 ms"), 1, replica.words())
+
+    def test_waits_again_for_each_new_token_but_not_after_a_failed_request(self):
+        tokens = self.tokens_after(*self.new_turn(5), self.hold(5), lambda _: (503, ""),
+                                   self.hold(5), self.hold(7), *self.new_turn(3), self.hold(3))
+        self.assertEqual(tokens, [5, 5, 3])
+
+    def test_does_not_use_a_hold_that_it_requested_during_the_wait(self):
+        tokens = self.tokens_after(self.hold(1), self.hold(1, delay_s=5.1), WORK_MS=4000)
+        self.assertEqual(tokens, [])
+
+    def test_aborts_work_that_overruns_its_deadline(self):
+        self.mail.call_s = ENDLESS_S
+        self.start(*[self.hold(1, 300)] * 500)
         until("the replica aborts its request to the mail API", lambda: self.mail.aborted)
 
     def test_outlasts_a_broken_sidecar_without_flooding_the_log(self):
@@ -170,19 +237,36 @@ class Loop:
             return 500, ""
         began = time.monotonic()
         replica = self.start(*[lambda _: (404, "no such service")] * 20, lambda _: (200, "<html>"),
-                             silent, *[self.hold(1)] * 50)
+                             silent, *[self.hold(1)] * 500, HOLD_MS=HOLD_MS)
         until("the replica works", self.mail.tokens)
         self.assertIn(replica.words().count("cannot send mail"),
                       range(1, 2 + int(time.monotonic() - began) // 10), replica.words())
 
     def test_asks_for_no_hold_while_idle_and_drains_on_sigterm(self):
-        replica = self.start(self.hold(1), HOLD_MS=50_000, PERIOD_MS=3_600_000)
+        replica = self.start(self.hold(1), self.hold(1), PERIOD_MS=3_600_000)
         self.assert_says(replica, "sent mail with token 1")
         replica.signal(signal.SIGTERM)
         until_probe(replica, "/healthz", 503)
         self.assertEqual(probe(replica, "/")[0], 200)
-        self.assertEqual(replica.wait(), 0)
-        self.assertEqual(len(self.asked), 1)
+        self.assertEqual(replica.wait(), self.code_after_sigterm)
+        self.assertEqual(len(self.asked), 2)
+
+    def terminate_during_a_call(self, *responses):
+        """Checks that the replica stays healthy while it works, and waits until it drains."""
+        self.mail.call_s = ENDLESS_S
+        replica = self.start(*responses)
+        until("the replica works", self.mail.tokens)
+        replica.signal(signal.SIGTERM)
+        for _ in range(20):
+            self.mail.verify()  # Waits for a sign that the call is still in progress.
+            self.assertEqual(probe(replica, "/healthz")[0], 200)
+        self.mail.call_s = QUICK_CALL_S
+        until_probe(replica, "/healthz", 503)
+        self.assertEqual(self.mail.aborted, [])
+
+    def test_finishes_its_call_after_sigterm_and_begins_no_other(self):
+        self.terminate_during_a_call(*self.new_turn(1), *[self.hold(1)] * 5)
+        self.assertEqual(self.mail.tokens(), [1])
 
 
 @dataclasses.dataclass
@@ -239,8 +323,9 @@ class Replicas:
     def until_working(self, *machines):
         """Waits for new work on one of the machines, and returns it. Fails on any overlap."""
         hosts, known = {it.host: it for it in machines}, len(self.mail.lines)
-        working = until(f"one of {list(hosts)} sends mail", lambda: next(
-            (hosts.get(it.owner) for it in self.mail.lines[known:][-1:]), None))
+        working = until(f"one of {list(hosts)} sends mail", lambda: (
+            len(self.mail.lines) > known and hosts.get(self.mail.starts()[-1].owner)),
+            2 * harness.LIMIT)
         self.mail.verify()
         return working
 
@@ -298,6 +383,8 @@ class Replicas:
         self.machines.remove(active)
         return self.until_working(*self.machines)
 
+
+class QuickCalls:
     def test_work_moves_without_overlap_while_all_replicas_serve(self):
         active = self.until_working(*self.machines)
         for event in (self.hand_over, self.restart_sidecars, self.kill_applications,
@@ -305,6 +392,18 @@ class Replicas:
             active = event(active)
             for it in self.machines:
                 self.assertEqual(probe(it.application, "/healthz")[0], 200, event.__name__)
+
+
+class SlowCalls:
+    """Each call outlasts the lease, and each change of leader starts as a call begins."""
+
+    work_ms = 2000 * LEASE_S
+
+    def test_no_call_is_aborted_or_overlapped_by_a_handover_or_a_partition(self):
+        self.mail.call_s = 1.5 * LEASE_S
+        self.partition(self.hand_over(self.until_working(*self.machines)))
+        self.assertEqual(self.mail.aborted, [])
+        self.assertGreaterEqual(len(set(self.mail.finished)), 2)
 
 
 class WithNodes(Replicas):
@@ -342,33 +441,105 @@ class WithStore(Replicas):
         self.store = FakeStore(self.folder, STORE_HOST)
 
     def runner_options(self, machine):
-        return *self.client_options(), f"--lease={LEASE}", f"--probe-port={machine.runner.port}"
+        return [*self.client_options(), f"--lease={LEASE_S}s",
+                f"--probe-port={machine.runner.port}"]
 
     def client_options(self):
         return [f"--elector={self.store.elector}"]
 
 
 class JavaScriptLoop(Loop, JavaScript, ExampleTest):
+    @staticmethod
+    def snippets():
+        return re.findall(r"(?s)```js\n(.*?)```", (ROOT / "docs/applications.md").read_text())
+
+    def test_manual_shows_the_function_that_is_tested(self):
+        self.assertIn(self.snippets()[0], self.script.read_text())
+
+    def test_synchronous_work_can_stop_at_its_deadline(self):
+        self.edit_script("  const headers =", """
+            const began = performance.now();
+            while (performance.now() < deadline);
+            if (deadline > began) console.log("worked until the deadline");
+            const headers =""")
+        self.assert_says(self.start(*[self.hold(1, 300)] * 500), "worked until the deadline")
+
+    def use_the_manuals_batch(self):
+        self.edit_script("whileLeader(sendOneMail,", """
+            const outbox = [1, 2, 3], send = (mail, token) => sendOneMail(token);
+            """ + self.snippets()[1] + "whileLeader(sendBatch,")
+
+    def test_finishes_a_whole_batch_after_sigterm(self):
+        self.use_the_manuals_batch()
+        self.terminate_during_a_call(*self.new_turn(1), *[self.hold(1)] * 10)
+        self.assertEqual(self.mail.finished, [1, 1, 1])
+
+    def test_batch_stops_when_the_token_changes(self):
+        self.use_the_manuals_batch()
+        tokens = self.tokens_after(*self.new_turn(1), self.hold(1), self.hold(1), self.hold(3))
+        self.assertEqual(tokens, [1])
+
+
+class JavaScriptWithNodes(QuickCalls, WithNodes, JavaScript, ExampleTest):
     pass
 
 
-class JavaScriptWithNodes(WithNodes, JavaScript, ExampleTest):
+class JavaScriptWithStore(QuickCalls, WithStore, JavaScript, ExampleTest):
     pass
 
 
-class JavaScriptWithStore(WithStore, JavaScript, ExampleTest):
+class JavaScriptSlowWithStore(SlowCalls, WithStore, JavaScript, ExampleTest):
     pass
+
+
+class WithoutTheWait(WithStore, JavaScript, ExampleTest):
+    """The control for SlowCalls. Its calls never end, so even a slow takeover overlaps them."""
+
+    work_ms = 1000 * ENDLESS_S
+
+    def start_elector(self):
+        self.edit_script("1.25 * WORK_MS", "0")
+        super().start_elector()
+
+    def assert_overlap_after(self, event):
+        self.mail.call_s = ENDLESS_S
+        active = self.until_working(*self.machines)
+        with self.assertRaisesRegex(AssertionError, "an overlap of"):
+            event(active)
+            until("the observer reports an overlap", self.mail.assert_no_violations)
+
+    def test_calls_overlap_after_a_handover(self):
+        self.assert_overlap_after(self.hand_over)
+
+    def test_calls_overlap_in_a_partition(self):
+        self.assert_overlap_after(self.partition)
 
 
 class GoLoop(Loop, Go, ExampleTest):
     pass
 
 
-class GoWithNodes(WithNodes, Go, ExampleTest):
+class GoWithNodes(QuickCalls, WithNodes, Go, ExampleTest):
     pass
 
 
-class GoWithStore(WithStore, Go, ExampleTest):
+class GoWithStore(QuickCalls, WithStore, Go, ExampleTest):
+    pass
+
+
+class GoSlowWithStore(SlowCalls, WithStore, Go, ExampleTest):
+    pass
+
+
+class JavaLoop(Loop, Java, ExampleTest):
+    pass
+
+
+class JavaWithStore(QuickCalls, WithStore, Java, ExampleTest):
+    pass
+
+
+class JavaSlowWithNodes(SlowCalls, WithNodes, Java, ExampleTest):
     pass
 
 
