@@ -5,8 +5,8 @@
 # them, first change the Service's name and the role's resourceNames below to `mail-leader`.
 #
 # 1. Apply kubernetes-account.yml and this file.
-# 2. In the manifest for the pods, uncomment DUCK_KUBERNETES_SERVICE and set your application's port there. In
-#    kubernetes.yml and kubernetes-sidecar-node.yml, also uncomment serviceAccountName.
+# 2. In the manifest for the pods, uncomment DUCK_KUBERNETES_SERVICE or --kubernetes-service, and set your application's
+#    port there. In kubernetes.yml and kubernetes-sidecar-node.yml, also uncomment serviceAccountName.
 # 3. Apply that manifest.
 
 apiVersion: v1

@@ -99,7 +99,7 @@ spec:
             - --health=http://127.0.0.1:8080/healthz
             - --ready=http://127.0.0.1:8080/healthz
             - --health-interval=1s
-          # env: [{name: DUCK_KUBERNETES_SERVICE, value: "mail-leader:8080"}]  # See kubernetes-service.yml.
+            # - --kubernetes-service=mail-leader:8080  # See kubernetes-service.yml.
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, readOnlyRootFilesystem: true}
           resources: {requests: {cpu: 50m, memory: 32Mi}, limits: {memory: 64Mi}}
           volumeMounts:
