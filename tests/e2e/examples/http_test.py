@@ -116,13 +116,17 @@ class JavaScript:
 
 @unittest.skipUnless(shutil.which("go"), "there is no Go")
 class Go:
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.worker = pathlib.Path(folder, "worker")
+        subprocess.run(["go", "build", "-o", cls.worker, EXAMPLES / "worker.go"], check=True,
+                       env=harness.environment(GOCACHE=CACHE / "go", HOME=folder,
+                                               GO111MODULE="off", CGO_ENABLED=0))
+
     def command(self):
-        program = pathlib.Path(self.folder, "worker")
-        if not program.exists():
-            subprocess.run(["go", "build", "-o", program, EXAMPLES / "worker.go"], check=True,
-                           env=harness.environment(GOCACHE=CACHE / "go", HOME=self.folder,
-                                                   GO111MODULE="off", CGO_ENABLED=0))
-        return [program]
+        return [self.worker]
 
 
 @unittest.skipUnless(shutil.which("javac"), "there is no JDK")
@@ -143,7 +147,7 @@ class Java:
 
 
 class ExampleTest(harness.ClusterTest):
-    work_ms, code_after_sigterm = WORK_MS, 0
+    work_ms, period_ms, code_after_sigterm = WORK_MS, 10, 0
 
     def setUp(self):
         super().setUp()
@@ -151,7 +155,8 @@ class ExampleTest(harness.ClusterTest):
         self.mail_url = self.enterContext(Server(self.mail.respond)).url
 
     def start_example(self, application, status_url, **variables):
-        variables = {"WORK_MS": self.work_ms, "HOLD_MS": HOLD_MS, "PERIOD_MS": 10} | variables
+        variables = {"WORK_MS": self.work_ms, "HOLD_MS": HOLD_MS,
+                     "PERIOD_MS": self.period_ms} | variables
         application.start_as(self.command(), PORT=application.port, STATUS_URL=status_url,
                              MAIL_URL=self.mail_url, **variables)
         until_probe(application, "/healthz", 200)
@@ -397,7 +402,7 @@ class QuickCalls:
 class SlowCalls:
     """Each call outlasts the lease, and each change of leader starts as a call begins."""
 
-    work_ms = 2000 * LEASE_S
+    work_ms, period_ms = 2000 * LEASE_S, 250
 
     def test_no_call_is_aborted_or_overlapped_by_a_handover_or_a_partition(self):
         self.mail.call_s = 1.5 * LEASE_S
@@ -495,7 +500,7 @@ class JavaScriptSlowWithStore(SlowCalls, WithStore, JavaScript, ExampleTest):
 class WithoutTheWait(WithStore, JavaScript, ExampleTest):
     """The control for SlowCalls. Its calls never end, so even a slow takeover overlaps them."""
 
-    work_ms = 1000 * ENDLESS_S
+    work_ms, period_ms = 1000 * ENDLESS_S, 250
 
     def start_elector(self):
         self.edit_script("1.25 * WORK_MS", "0")
