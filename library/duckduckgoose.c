@@ -22,7 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { line_max = 4096, cluster_max = 32, places_max = 5, path_max = 108 };
+enum { line_max = 4096, cluster_max = 32, places_max = 5, path_max = 108, delay_ms_max = 300000 };
 enum { wakes_wait = 1, wakes_sleep = 2 };
 // Times are in microseconds, on the clock of now_us().
 #define MS INT64_C(1000)
@@ -88,7 +88,9 @@ struct rules {
   uint64_t mark[2];
   int priority;
   int alone;
-  int64_t stop;  // How long the program gets to fetch a turn, and to end it.
+  int64_t stop;    // How long the program gets to fetch a turn, and to end it.
+  int64_t delay;   // The takeover delay that the program has asked for.
+  int has_delays;  // The node supports takeover delays.
   int wants;
   int begun;                      // The program has fetched its turn.
   int has_news;                   // The program must be notified of a change.
@@ -98,44 +100,73 @@ struct rules {
   uint64_t token;                 // The token of the last turn, or 0 if there was none.
   int64_t until;                  // When the lease expires, or 0 if there is no turn.
   int64_t reserve;                // Without a renewal, the work must stop this long before `until`.
+  int64_t overtime;               // How long after `until` this turn's work can take to finish.
   int64_t last;                   // The deadline for the program to fetch the turn, or to end it.
   char cluster[cluster_max + 1];  // The cluster that issued the token.
   char goose[line_max];
   char why[line_max];
 };
 
+// The goose's clock can be 1% fast, and ours 1% slow.
+static int64_t minus_drift(int64_t time) { return time * 99 / 101 - MS; }
+
+// A planned move must leave the work as much time as a lapse does.
+static void set_delay(struct rules* r, int64_t delay) {
+  r->delay = delay;
+  if (r->stop < delay) r->stop = delay;
+}
+
+// Whether the work is running on after its lease, so that it must block the name (rule N12).
+static int is_in_overtime(const struct rules* r, int64_t now) {
+  return r->overtime != 0 && now >= r->until;
+}
+
 // Writes the first message. The mark lets the node recognise this election after a reconnect.
 static void write_hello(const struct rules* r, char* line) {
+  char delay[40] = "";
+  if (r->delay != 0) snprintf(delay, sizeof delay, ",\"delay_us\":%" PRId64, r->delay);
   snprintf(line, line_max,
            "{\"type\":\"runner\",\"protocol\":[1,1],\"version\":\"library\",\"run\":\"%016" PRIx64
-           "%016" PRIx64 "\",\"name\":\"%s\",\"priority\":%d%s}\n",
-           r->mark[0], r->mark[1], r->name, r->priority, r->alone ? ",\"alone\":true" : "");
+           "%016" PRIx64 "\",\"name\":\"%s\",\"priority\":%d%s%s}\n",
+           r->mark[0], r->mark[1], r->name, r->priority, r->alone ? ",\"alone\":true" : "", delay);
+}
+
+// Handles the node's first message. A node without `delays` never tells the goose about ours.
+static void read_hello(struct rules* r, const char* line) {
+  r->has_delays = is_true(line, "delays");
+  if (!r->has_delays) r->overtime = 0;
+  if (r->until == 0) r->why[0] = '\0';
+  r->ask_at = 0;
 }
 
 // Writes a request, which must be sent immediately, and schedules the next one.
 static void write_ask(struct rules* r, int64_t now, char* line) {
-  const char* const is = r->until != 0 ? "runs" : r->wants ? "waits" : "over";
+  const int blocks = is_in_overtime(r, now);
+  const char* const is = blocks ? "over" : r->until != 0 ? "runs" : r->wants ? "waits" : "over";
   const int64_t left = r->until > now ? r->until - now : 0;
   char last[100] = "";
   char turn[100] = "";
-  if (r->token != 0) {
+  if (r->token != 0 && !blocks) {  // With "over", a token would confirm the stop.
     snprintf(last, sizeof last, ",\"token\":%" PRIu64 ",\"cluster_id\":\"%s\"", r->token,
              r->cluster);
   }
-  if (r->until != 0) {
+  if (blocks) {
+    strcpy(turn, ",\"blocks\":true");
+  } else if (r->until != 0) {
     snprintf(turn, sizeof turn, ",\"left_us\":%" PRId64 ",\"stop_us\":%" PRId64, left, r->stop);
   }
   snprintf(line, line_max, "{\"type\":\"ask\",\"number\":%" PRIu64 ",\"is\":\"%s\"%s%s}\n",
            ++r->number, is, last, turn);
   r->asked_at = now;
   // The node notifies a waiting program of a grant, so polling only tracks the current holder.
-  const int64_t pause = r->until == 0 ? 2000 * MS : left / 8;
+  const int64_t pause = r->until == 0 || blocks ? 2000 * MS : left / 8;
   r->ask_at = r->until != 0 || r->wants ? now + (pause > 10 * MS ? pause : 10 * MS) : NEVER;
 }
 
 static void begin_turn(struct rules* r, int64_t now, uint64_t token, int64_t until) {
   r->token = token;
   r->until = until;
+  r->overtime = r->has_delays && minus_drift(r->delay) > 0 ? minus_drift(r->delay) : 0;
   r->last = now + r->stop;
   r->has_news = 1;
 }
@@ -149,6 +180,7 @@ static void fetch_turn(struct rules* r) {
 // Called when all of the turn's work has stopped, or never started.
 static void end_turn(struct rules* r) {
   r->until = 0;
+  r->overtime = 0;
   r->begun = 0;
   r->ask_at = 0;
 }
@@ -159,7 +191,9 @@ static int64_t good_until(const struct rules* r) {
 }
 
 // The hard deadline, after which the program must not act.
-static int64_t over_at(const struct rules* r) { return r->begun ? sooner(r->until, r->last) : 0; }
+static int64_t over_at(const struct rules* r) {
+  return r->begun ? sooner(r->until + r->overtime, r->last) : 0;
+}
 
 static void must_end(struct rules* r, int64_t now, const char* why) {
   if (r->begun && r->last != NEVER) return;
@@ -178,7 +212,10 @@ static void lapse(struct rules* r, int64_t now) {
   if (!r->begun && now >= r->last) r->wants = 0;  // The next ddg_wait() requests the name again.
   if (!r->wants) must_end(r, now, "this program did not call ddg_wait() in time");
   if (r->until != 0 && now >= r->until - r->reserve) must_end(r, now, "the lease was not renewed");
-  if (r->begun && now >= over_at(r)) r->ask_at = NEVER;
+  // A program that has outlived its deadline (no_kill) gets no more renewals, but can still block.
+  if (r->begun && now >= over_at(r) && !is_in_overtime(r, now)) {
+    r->ask_at = r->overtime != 0 ? r->until : NEVER;
+  }
 }
 
 // When to call lapse() next.
@@ -202,13 +239,15 @@ static void read_line(struct rules* r, int64_t now, const char* line) {
   }
   if (r->until != 0 && is_true(line, "superseded")) {
     r->until = sooner(r->until, now + r->reserve);
-    must_end(r, now, "another machine has already taken over");
+    must_end(r, now, "");
+    // This reason and deadline apply even if the turn was already ending (rule N16).
+    strcpy(r->why, "another machine has already taken over");
+    r->last = sooner(r->last, now + r->reserve);
   }
   const uint64_t token = (uint64_t)number_in(line, "token");
   if (token == 0 || !copy_text(line, "cluster_id", text) || strlen(text) > cluster_max) return;
-  // The goose's clock can be 1% fast, and ours 1% slow.
   const int64_t lasts = number_in(line, "lasts_us");
-  const int64_t until = r->asked_at + lasts * 99 / 101 - MS;
+  const int64_t until = r->asked_at + minus_drift(lasts);
   // A different cluster has its own sequence of tokens, which can be lower.
   const int is_new = token > r->token || strcmp(text, r->cluster) != 0;
   if (r->until == 0 && r->wants && is_new) {
@@ -414,16 +453,16 @@ static void hear(ddg_election* e, int64_t now, const char* line) {
   const char* const versions = value_of(line, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
   if (!is_known) strcpy(e->rules.why, "the duckduckgoose library is too old for the local node");
-  set_trouble(e, !is_known || copy_text(line, "refused", e->rules.why) ? EACCES : 0);
-  if (e->trouble != 0) {
+  if (!is_known || copy_text(line, "refused", e->rules.why)) {
+    e->trouble = EACCES;
     e->rules.has_news = 1;
     hang_up(e, now + 5000 * MS);
     return;
   }
-  if (e->rules.until == 0) e->rules.why[0] = '\0';
+  read_hello(&e->rules, line);
+  set_trouble(e, e->rules.delay != 0 && !e->rules.has_delays ? ENOTSUP : 0);
   e->is_greeted = 1;
   e->pause = 50 * MS;
-  e->rules.ask_at = 0;
 }
 
 static void read_lines(ddg_election* e, int64_t now) {
@@ -460,7 +499,7 @@ static void* speak(void* election) {
     if (e->leaves) break;
     int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
     // Re-arm the timer halfway to the deadline; otherwise it would kill the process too early.
-    const int64_t over = sooner(r->until, r->last);
+    const int64_t over = sooner(r->until + r->overtime, r->last);
     if (e->kills && over > now) next = sooner(next, (now + over) / 2);
     struct pollfd ends[] = {{e->poked, POLLIN, 0}, {e->line, POLLIN, 0}};
     unlock();
@@ -546,11 +585,15 @@ static const char* configure(ddg_election* e, const char* name, const ddg_option
   }
   if (its->priority < 0 || its->priority > 255) return "priority must be between 1 and 255";
   if (its->stop_ms < 0) return "the stop time must not be negative";
+  if (its->takeover_delay_ms < 0 || its->takeover_delay_ms > delay_ms_max) {
+    return "the takeover delay must be between 0 and 5 minutes";
+  }
   if (memcmp(its->reserved, usual.reserved, sizeof usual.reserved) != 0) return "reserved is not 0";
   strcpy(e->rules.name, name);
   e->rules.priority = its->priority != 0 ? its->priority : 100;
   e->rules.alone = its->alone;
   e->rules.stop = (its->stop_ms != 0 ? its->stop_ms : 8000) * MS;
+  set_delay(&e->rules, its->takeover_delay_ms * MS);
   if (find_places(e, its->where)) return NULL;
   return "`where` (or DUCK_PORT) must be the local node's port without a host, such as 4001, "
          "or the absolute path of its socket (at most 107 bytes)";
@@ -749,7 +792,11 @@ size_t ddg_why(ddg_election* e, char* text, size_t size) {
   const char* why = "still acquiring the service; wait again with a non-zero timeout";
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
-  const int length = snprintf(text, size, "%s", why);
+  const char* const warning =
+      e->trouble == ENOTSUP && *why != '\0'
+          ? " (the takeover delay does not apply under `run --warm` or with an old node)"
+          : "";
+  const int length = snprintf(text, size, "%.4000s%s", why, warning);
   if (e->trouble != 0) errno = e->trouble;
   end(e);
   return (size_t)length;

@@ -31,8 +31,12 @@ typedef struct ddg_options {
   int no_kill;
   /* 1: this program starts no other processes, so a successor can start as soon as it has died. */
   int alone;
+  /* Lets the program finish a piece of work even if its lease expires. Use the longest piece plus a
+   * tenth, and the same value in every replica. The maximum is 300000. A failover takes this much
+   * longer, and stop_ms is raised to at least this value. See also ENOTSUP under ddg_why(). */
+  intptr_t takeover_delay_ms;
   /* Must be zero. */
-  intptr_t reserved[4];
+  intptr_t reserved[3];
 } ddg_options;
 
 /* Starts competing for the name, so call it once the program is ready to work. Returns immediately,
@@ -73,8 +77,8 @@ int ddg_sleep(ddg_election* election, uint64_t token, int64_t timeout_ms);
  * ddg_sleep() with a timeout of 0. */
 int ddg_sleep_fd(ddg_election* election, uint64_t token);
 
-/* How much longer the program is allowed to act if its lease is not renewed. This is a good timeout
- * for requests. 0: the program must no longer act. */
+/* How much longer the program is allowed to act if its lease is not renewed, including the takeover
+ * delay. This is a good timeout for requests. 0: the program must no longer act. */
 int ddg_left_ms(ddg_election* election, uint64_t token);
 
 /* Reports that all of this turn's work has stopped, including that of child processes. Another
@@ -95,6 +99,8 @@ void ddg_wake(ddg_election* election);
  * ddg_why(): a human-readable reason why there is no turn, or why it is ending. It is empty only
  * while the work can continue. Sets errno to EACCES if the node rejects this program, for example
  * because of the user it runs as, and to ENOENT if no node has been reachable for 1.5 s.
+ * ENOTSUP means that the program gets turns, but no takeover delay after its lease, because it runs
+ * under `run --warm` or the node is too old.
  *
  * ddg_goose(): the node whose machine holds the name, such as "b:4001". With an external
  * store, it is the machine's name. Empty: unknown. */
@@ -108,7 +114,8 @@ void ddg_leave(ddg_election* election);
 /* For tests with `where` set to "memory", in which this process's elections take turns holding the
  * name. There is no node, and nothing is killed.
  *
- * ddg_memory_move() asks the holder to hand over. ddg_memory_lose() expires its lease now. */
+ * ddg_memory_move() asks the holder to hand over. ddg_memory_lose() expires its lease now, and
+ * skips any takeover delay. */
 void ddg_memory_move(const char* name);
 void ddg_memory_lose(const char* name);
 

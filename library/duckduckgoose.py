@@ -26,14 +26,19 @@ from typing import AsyncIterator, Callable, Iterator, Optional, Union
 
 _INT_MAX = 2**31 - 1
 _GENERATORS = 0x20 | 0x200  # inspect.CO_GENERATOR and CO_ASYNC_GENERATOR
-_WARNINGS = {errno.EACCES: "the local node rejected the request for service %s: %s; retrying",
-             errno.ENOENT: "cannot request service %s: %s; retrying"}
+_WARNINGS = {
+    errno.EACCES: "the local node rejected the request for service %(name)s: %(why)s; retrying",
+    errno.ENOENT: "cannot request service %(name)s: %(why)s; retrying",
+    errno.ENOTSUP: "takeover_delay gives service %(name)s no extra time if its lease expires, "
+                   "because this program runs under `run --warm` or its node is too old; "
+                   "connect it directly to an up-to-date node",
+}
 
 
 class _Options(ctypes.Structure):
     _fields_ = [("where", ctypes.c_char_p), ("priority", ctypes.c_int), ("stop_ms", ctypes.c_int),
                 ("no_kill", ctypes.c_int), ("alone", ctypes.c_int),
-                ("reserved", ctypes.c_ssize_t * 4)]
+                ("takeover_delay_ms", ctypes.c_ssize_t), ("reserved", ctypes.c_ssize_t * 3)]
 
 
 # pip installs the C library next to this file. Otherwise, use the system's copy.
@@ -74,6 +79,11 @@ class _Handle:
         # Do not leave during a turn: the program might still be working without any reference.
         if not self.token.value:
             self._leave(self._as_parameter_)
+
+
+def _logger() -> logging.Logger:
+    """Creates the logger on first use, because logging.config disables loggers that exist."""
+    return logging.getLogger("duckduckgoose")
 
 
 def _call(function: Callable[..., int], handle: Optional[_Handle], *arguments: object) -> int:
@@ -348,7 +358,7 @@ class Election:
         why = self.why()
         before, self._trouble = self._trouble, ctypes.get_errno()
         if self._trouble != before and self._trouble in _WARNINGS:
-            logging.getLogger("duckduckgoose").warning(_WARNINGS[self._trouble], self._name, why)
+            _logger().warning(_WARNINGS[self._trouble], {"name": self._name, "why": why})
 
     def wake(self) -> None:
         self._is_woken = True
@@ -395,10 +405,19 @@ class Election:
         return _AsyncTurns(self)
 
 
+def _clamp(number: float) -> int:
+    """ctypes would silently truncate a number that overflows."""
+    return int(max(-1, min(number, _INT_MAX)))
+
+
 def join(name: str, where: Union[str, int, "os.PathLike[str]", None] = None, priority: int = 100,
-         stop_time: float = 8.0, kill: bool = True, alone: bool = False) -> Election:
-    """Starts competing for the name. Raises OSError if the name or an option is invalid."""
-    # Clamp the numbers, because ctypes silently truncates those that overflow.
-    numbers = (int(max(-1, min(it, _INT_MAX))) for it in (priority, stop_time * 1000))
-    return Election(name, _Options(os.fsencode(str(where)) if where else None, *numbers, not kill,
-                                   alone))
+         stop_time: float = 8.0, kill: bool = True, alone: bool = False,
+         takeover_delay: float = 0.0) -> Election:
+    """Starts competing for the name. Raises OSError if the name or an option is invalid.
+
+    Set `takeover_delay` to the longest piece of work plus a tenth, in every replica.
+    """
+    return Election(name, _Options(
+        where=os.fsencode(str(where)) if where else None, priority=_clamp(priority),
+        stop_ms=_clamp(stop_time * 1000), no_kill=not kill, alone=alone,
+        takeover_delay_ms=_clamp(takeover_delay * 1000)))

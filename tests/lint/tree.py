@@ -80,7 +80,7 @@ FILE_LINES_MAX = 400
 CLASS_LINES_MAX = 400
 LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 960}
 # The library stays a single file, so that other projects can copy it.
-LIBRARY_LINES_MAX = 675
+LIBRARY_LINES_MAX = 750
 COLUMNS_MAX = 100
 
 SOURCES = {".c", ".h", ".cpp", ".hpp", ".py", ".sh", ".cmake", ".js", ".css", ".html"}

@@ -399,6 +399,22 @@ class Refusal(unittest.TestCase):
         warning, = log.output
         self.assertRegex(warning, f"^WARNING:.* mail: no node is listening on {self.node.path};")
 
+    def test_takeover_delay_that_the_node_does_not_support_is_logged_once(self):
+        with self.assertLogs("duckduckgoose") as log:
+            with duckduckgoose.join("mail", self.node.path, kill=False, takeover_delay=300) as mail:
+                with mail.wait(LIMIT) as turn:
+                    self.assertLess(turn.left(), 4)
+                self.assertIsNone(mail.wait(0))
+                self.assertIn("the takeover delay does not apply", mail.why())
+        warning, = log.output
+        self.assertRegex(warning, "^WARNING:.*takeover_delay gives service mail no extra time")
+
+    def test_supported_takeover_delay_adds_to_the_time_left_without_a_warning(self):
+        self.node.hello |= {"delays": True}
+        with self.assertNoLogs("duckduckgoose"):
+            with duckduckgoose.join("mail", self.node.path, takeover_delay=300) as mail:
+                self.assertGreater(mail.wait(LIMIT).left(), 200)
+
     def test_waiting_as_a_spare_does_not_log_a_warning(self):
         self.node.token = None
         with self.assertNoLogs("duckduckgoose"), duckduckgoose.join("mail", self.node.path) as mail:
@@ -415,6 +431,8 @@ class Errors(unittest.TestCase):
                                     ("1 to 64 letters", "mail\0two", {}),
                                     ("without a host", "mail", {"where": "a:4001"}),
                                     ("priority", "mail", {"priority": 2**32 + 1}),
+                                    ("takeover delay", "mail", {"takeover_delay": -1}),
+                                    ("takeover delay", "mail", {"takeover_delay": 300.5}),
                                     ("stop time", "mail", {"stop_time": -1})):
             with self.subTest(rule), self.assertRaisesRegex(OSError, rule):
                 duckduckgoose.join(name, **{"where": "memory"} | options)

@@ -43,7 +43,10 @@ struct rules* rules_for(const char* name, int64_t stop) {
   return r;
 }
 void rules_free(struct rules* r) { free(r); }
+void rules_set_delay(struct rules* r, int64_t delay) { set_delay(r, delay); }
 
+void rules_hello(const struct rules* r, char line[4096]) { write_hello(r, line); }
+void rules_greet(struct rules* r, const char* line) { read_hello(r, line); }
 void rules_ask(struct rules* r, int64_t now, char line[4096]) { write_ask(r, now, line); }
 void rules_read(struct rules* r, int64_t now, const char* line, int hangs) {
   read_line(r, now, line);
@@ -54,6 +57,7 @@ void rules_stopped(struct rules* r) { end_turn(r); }
 int64_t rules_until(const struct rules* r) { return r->until; }
 int64_t rules_good_until(const struct rules* r) { return good_until(r); }
 int64_t rules_over_at(const struct rules* r) { return over_at(r); }
+int64_t rules_ask_at(const struct rules* r) { return r->ask_at; }
 uint64_t rules_token(const struct rules* r) { return r->token; }
 const char* rules_why(const struct rules* r) { return r->why; }
 const char* rules_goose(const struct rules* r) { return r->goose; }

@@ -8,6 +8,9 @@ extern "C" {
 /* Models a program that accepts each turn immediately, unless `hangs` is set. */
 struct rules* rules_for(const char* name, int64_t stop);
 void rules_free(struct rules*);
+void rules_set_delay(struct rules*, int64_t delay);
+void rules_hello(const struct rules*, char line[4096]);
+void rules_greet(struct rules*, const char* line); /* Handles the node's first message. */
 void rules_ask(struct rules*, int64_t now, char line[4096]);
 void rules_read(struct rules*, int64_t now, const char* line, int hangs);
 void rules_lapse(struct rules*, int64_t now);
@@ -15,6 +18,7 @@ void rules_stopped(struct rules*);
 int64_t rules_until(const struct rules*); /* 0 if there is no turn. */
 int64_t rules_good_until(const struct rules*);
 int64_t rules_over_at(const struct rules*);
+int64_t rules_ask_at(const struct rules*);
 uint64_t rules_token(const struct rules*);
 const char* rules_why(const struct rules*);
 const char* rules_goose(const struct rules*);

@@ -136,6 +136,131 @@ TEST_F(LibraryAlone, handles_unknown_keys_escaped_strings_and_truncated_lines) {
   }
 }
 
+/// A turn whose lease expires at 1,979 ms. The takeover delay is 20.2 s, of which N10 grants
+/// 19,799 ms.
+struct LibraryWithDelay : LibraryAlone {
+  static constexpr std::int64_t expiry = 1979 * ms;
+  static constexpr std::int64_t deadline = expiry + 19'799 * ms;
+
+  void greet(bool delays) {
+    rules_greet(its.get(), wire::encode_line(NodeHello{.delays = delays}).c_str());
+  }
+  void begin(bool delays = true, int hangs = 0) {
+    rules_set_delay(its.get(), 20'200 * ms);
+    greet(delays);
+    request(0);
+    rules_read(its.get(), 1 * ms, given, hangs);
+  }
+  template <class Message>
+  Message sent() {
+    const std::string text = line.data();
+    return std::get<Message>(wire::decode_runner_message(text.substr(0, text.size() - 1)).value());
+  }
+  RunnerRequest ask(std::int64_t now) {
+    rules_lapse(its.get(), now);
+    request(now);
+    return sent<RunnerRequest>();
+  }
+  void answer(std::int64_t now, RunnerResponse response) {
+    response.number = ask(now).number;
+    rules_read(its.get(), now, wire::encode_line(response).c_str(), 0);
+  }
+  void renew(std::int64_t now, bool end = false) {
+    answer(now, {.token = Token{7}, .lasts = 2020ms, .cluster_id = ClusterId{9}, .end = end});
+  }
+};
+
+TEST_F(LibraryWithDelay, announces_the_delay_only_if_it_has_one) {
+  rules_hello(its.get(), line.data());
+  EXPECT_FALSE(said("delay_us"));
+  begin();
+  rules_hello(its.get(), line.data());
+  EXPECT_EQ(sent<RunnerHello>().delay, 20'200ms);
+}
+
+TEST_F(LibraryWithDelay, postpones_the_kill_but_not_the_end_of_the_turn) {
+  begin();
+  EXPECT_EQ(rules_good_until(its.get()), expiry - 250 * ms);
+  EXPECT_EQ(rules_over_at(its.get()), deadline);
+  rules_lapse(its.get(), expiry - 250 * ms);
+  EXPECT_EQ(rules_good_until(its.get()), 0);
+  EXPECT_EQ(rules_over_at(its.get()), deadline);
+}
+
+TEST_F(LibraryWithDelay, gains_no_time_from_a_pause_or_from_a_renewal_after_the_expiry) {
+  begin();
+  renew(10'000 * ms);
+  EXPECT_EQ(rules_good_until(its.get()), 0);
+  EXPECT_EQ(rules_over_at(its.get()), deadline);
+}
+
+TEST_F(LibraryWithDelay, blocks_the_name_from_the_expiry_until_the_stop) {
+  begin();
+  EXPECT_FALSE(ask(expiry - 1).blocks);
+  for (const std::int64_t now : {expiry, deadline + 1}) {
+    const RunnerRequest blocking = ask(now);
+    EXPECT_TRUE(blocking.blocks);
+    EXPECT_EQ(blocking.is, ClaimState::over);
+    EXPECT_FALSE(blocking.token) << "expected no token, because it would confirm the stop";
+    rules_lapse(its.get(), now);
+    EXPECT_EQ(rules_ask_at(its.get()), now + 2000 * ms);
+  }
+  rules_stopped(its.get());
+  const RunnerRequest stopped = ask(deadline + 2);
+  EXPECT_FALSE(stopped.blocks);
+  EXPECT_EQ(stopped.token, Token{7});
+}
+
+TEST_F(LibraryWithDelay, does_not_block_for_a_turn_that_the_program_never_accepted) {
+  begin(true, 1);
+  EXPECT_EQ(ask(expiry).is, ClaimState::waits);
+}
+
+TEST_F(LibraryWithDelay, stops_renewing_and_then_blocks_if_a_handover_outlasts_the_delay) {
+  begin();
+  EXPECT_EQ(ask(500 * ms).stop, 20'200ms);
+  for (std::int64_t second = 1; second <= 21; ++second) renew(second * 1000 * ms, true);
+  EXPECT_EQ(rules_over_at(its.get()), 21'200 * ms);
+  rules_lapse(its.get(), 21'200 * ms);
+  EXPECT_EQ(rules_ask_at(its.get()), rules_until(its.get()));
+  EXPECT_TRUE(ask(rules_ask_at(its.get())).blocks);
+}
+
+TEST_F(LibraryWithDelay, keeps_a_stop_time_that_is_longer_than_the_delay) {
+  rules_set_delay(its.get(), 100 * ms);
+  renew(0);
+  EXPECT_EQ(ask(1 * ms).stop, 300ms);
+}
+
+TEST_F(LibraryWithDelay, loses_the_extra_time_if_it_is_superseded_during_its_lease) {
+  begin();
+  answer(100 * ms, {.superseded = true});
+  EXPECT_EQ(rules_over_at(its.get()), 350 * ms);
+}
+
+TEST_F(LibraryWithDelay, loses_the_extra_time_if_it_is_superseded_during_the_delay) {
+  begin();
+  answer(5000 * ms, {.superseded = true});
+  answer(5100 * ms, {.superseded = true});
+  EXPECT_EQ(rules_over_at(its.get()), 5250 * ms);
+  EXPECT_STREQ(rules_why(its.get()), "another machine has already taken over");
+}
+
+TEST_F(LibraryWithDelay, gets_no_extra_time_in_a_turn_granted_by_a_node_without_delays) {
+  begin(false);
+  greet(true);
+  EXPECT_EQ(rules_over_at(its.get()), expiry);
+  EXPECT_FALSE(ask(expiry).blocks);
+}
+
+TEST_F(LibraryWithDelay, keeps_the_extra_time_only_if_a_restarted_node_supports_delays) {
+  begin();
+  greet(true);
+  EXPECT_EQ(rules_over_at(its.get()), deadline);
+  greet(false);
+  EXPECT_EQ(rules_over_at(its.get()), expiry);
+}
+
 // Relies on AddressSanitizer to detect an out-of-bounds read.
 TEST(Library, does_not_read_past_the_end_of_a_truncated_hello) {
   const std::string hello = R"({"type":"node","protocol":[1,1],"refused":"no \\ \u001b"})";
