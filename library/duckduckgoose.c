@@ -281,8 +281,10 @@ struct ddg_election {
   pthread_t thread;
   timer_t timer;  // Kills this process.
   int kills;
-  int is_inherited;  // This process was forked from the one that joined.
-  int wakes;         // The calls that have yet to see the last ddg_wake(): wakes_wait, wakes_sleep.
+  int explains_kill;
+  int64_t explained;  // The deadline that explain_kill() last announced.
+  int is_inherited;   // This process was forked from the one that joined.
+  int wakes;  // The calls that have yet to see the last ddg_wake(): wakes_wait, wakes_sleep.
   int leaves;
   // ddg_goes_on() reads these two fields without the lock. On a 32-bit machine, the reads are
   // atomic only if the fields are aligned.
@@ -482,6 +484,32 @@ static void read_lines(ddg_election* e, int64_t now) {
   if (size <= 0 || e->heard_size == sizeof e->heard) try_later(e, now);
 }
 
+// When to call explain_kill(): early enough for this thread to be scheduled before the kill, but so
+// late that the program is unlikely to stop in time.
+static int64_t explains_at(const ddg_election* e) {
+  const struct rules* const r = &e->rules;
+  const int is_ending = r->begun && r->last != NEVER;
+  if (!e->kills || !e->explains_kill || !is_ending || e->explained == over_at(r)) return NEVER;
+  return over_at(r) - sooner(r->reserve, r->stop) / 5;
+}
+
+// The timer is already armed, so the kill does not depend on this write. The program might still
+// stop in time, so the write neither holds the lock nor waits for a full pipe.
+static void explain_kill(ddg_election* e) {
+  char text[512];
+  snprintf(text, sizeof text,
+           "duckduckgoose: about to kill process %d: its work for service %s has not stopped, and "
+           "%.100s; takeover_delay is %g s%s\n",
+           (int)getpid(), e->rules.name, e->rules.why, (double)e->rules.delay / (1000 * MS),
+           e->rules.has_delays ? ", and must be a tenth more than the longest piece of work"
+                               : ", but does not apply under `run --warm` or with an old node");
+  e->explained = over_at(&e->rules);
+  unlock();
+  struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
+  if (poll(&output, 1, 0) > 0) (void)!write(STDERR_FILENO, text, strlen(text));
+  lock();
+}
+
 static void* speak(void* election) {
   ddg_election* const e = election;
   struct rules* const r = &e->rules;
@@ -497,7 +525,9 @@ static void* speak(void* election) {
     }
     settle(e);
     if (e->leaves) break;
+    if (now >= explains_at(e)) explain_kill(e);
     int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
+    next = sooner(next, explains_at(e));
     // Re-arm the timer halfway to the deadline; otherwise it would kill the process too early.
     const int64_t over = sooner(r->until + r->overtime, r->last);
     if (e->kills && over > now) next = sooner(next, (now + over) / 2);
@@ -594,6 +624,7 @@ static const char* configure(ddg_election* e, const char* name, const ddg_option
   e->rules.alone = its->alone;
   e->rules.stop = (its->stop_ms != 0 ? its->stop_ms : 8000) * MS;
   set_delay(&e->rules, its->takeover_delay_ms * MS);
+  e->explains_kill = its->explain_kill != 0;
   if (find_places(e, its->where)) return NULL;
   return "`where` (or DUCK_PORT) must be the local node's port without a host, such as 4001, "
          "or the absolute path of its socket (at most 107 bytes)";

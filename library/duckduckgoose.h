@@ -3,7 +3,7 @@
  *
  * Times are in milliseconds. All functions except ddg_leave() are thread-safe. Only ddg_wait() and
  * ddg_sleep() block: interrupt them with ddg_wake(), not with pthread_cancel(). The library has no
- * callbacks, and prints nothing.
+ * callbacks, and prints nothing unless `explain_kill` is set.
  *
  * A forked child never gets a turn from its parent's election, but it can call ddg_join()
  * itself. */
@@ -35,8 +35,10 @@ typedef struct ddg_options {
    * tenth, and the same value in every replica. The maximum is 300000. A failover takes this much
    * longer, and stop_ms is raised to at least this value. See also ENOTSUP under ddg_why(). */
   intptr_t takeover_delay_ms;
+  /* 1: just before the kernel kills this process, print the reason on standard error. */
+  intptr_t explain_kill;
   /* Must be zero. */
-  intptr_t reserved[3];
+  intptr_t reserved[2];
 } ddg_options;
 
 /* Starts competing for the name, so call it once the program is ready to work. Returns immediately,

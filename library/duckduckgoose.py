@@ -38,7 +38,8 @@ _WARNINGS = {
 class _Options(ctypes.Structure):
     _fields_ = [("where", ctypes.c_char_p), ("priority", ctypes.c_int), ("stop_ms", ctypes.c_int),
                 ("no_kill", ctypes.c_int), ("alone", ctypes.c_int),
-                ("takeover_delay_ms", ctypes.c_ssize_t), ("reserved", ctypes.c_ssize_t * 3)]
+                ("takeover_delay_ms", ctypes.c_ssize_t), ("explain_kill", ctypes.c_ssize_t),
+                ("reserved", ctypes.c_ssize_t * 2)]
 
 
 # pip installs the C library next to this file. Otherwise, use the system's copy.
@@ -420,4 +421,5 @@ def join(name: str, where: Union[str, int, "os.PathLike[str]", None] = None, pri
     return Election(name, _Options(
         where=os.fsencode(str(where)) if where else None, priority=_clamp(priority),
         stop_ms=_clamp(stop_time * 1000), no_kill=not kill, alone=alone,
-        takeover_delay_ms=_clamp(takeover_delay * 1000)))
+        takeover_delay_ms=_clamp(takeover_delay * 1000),
+        explain_kill=sys.__stderr__ is not None))  # Otherwise descriptor 2 can be any file.

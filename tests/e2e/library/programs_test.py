@@ -29,6 +29,7 @@ class Programs(WorkersTest):
         self.assertEqual(worker.until_line("begin"), "begin 1")
         node.kill()
         self.assertEqual(worker.until_line("ended"), "ended 137")
+        self.assertEqual(worker.lines("duckduckgoose"), [], "expected the C library to be silent")
 
 
 class UnderRunner(WorkersTest):
