@@ -61,6 +61,7 @@ void LibraryChannel::on_line(net::LocalConnection* from, std::string_view text) 
   from->send(wire::encode_line(hello));
   if (hello.refused) return;
   program_ = from;
+  wants_delay_ = joins->delay > Duration{0};
   if (must_stop_) finish_hook(true);
 }
 

@@ -40,6 +40,8 @@ class LibraryChannel {
 
   /// True if a program has joined and is still connected.
   [[nodiscard]] bool has_program() const { return program_ != nullptr; }
+  /// True if the program that joined last asked for a takeover delay, which a runner cannot grant.
+  [[nodiscard]] bool wants_delay() const { return wants_delay_; }
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
@@ -65,7 +67,8 @@ class LibraryChannel {
   std::optional<Token> turn_token_;
   bool must_stop_ = false;  ///< The latest hook was "end", so the program must stop working.
   bool may_work_ = false;   ///< The program is working, or has been told that it can.
-  net::Timer timer_;        ///< Fails a hook if no program joins in time.
+  bool wants_delay_ = false;
+  net::Timer timer_;  ///< Fails a hook if no program joins in time.
 };
 
 }  // namespace duckduckgoose::runner

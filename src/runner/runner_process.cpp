@@ -469,6 +469,7 @@ RunnerFacts RunnerProcess::facts() const {
           .unit = unit_problems_,
           .ready_check = ready_check_,
           .waits_for_library = library_ && !library_->has_program(),
+          .library_wants_delay = library_ && library_->wants_delay(),
           .waits_for_unit = active_socket_ && !active_socket_->is_active(),
           .is_stopping = is_stopping_};
 }

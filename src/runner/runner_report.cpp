@@ -152,11 +152,16 @@ std::string unit_stop_failure(const Settings& settings) {
 
 /// A runner learns the election timeout only from its grants, so a spare cannot judge the setting.
 std::string grace_warning(const RunnerFacts& facts) {
+  if (facts.library_wants_delay) {
+    return "under --warm, the program's takeover delay gives it no extra time if the lease "
+           "expires; "
+           "run the program beside a node without a runner, or use holds over HTTP";
+  }
   const supervise::WorkloadSettings& workload = *facts.settings.workload;
   const bool has_store = facts.settings.external_store.has_value();
   if (!workload.grace || (!has_store && !facts.lease_source.has_lease())) return {};
   const Duration limit = workload.grace_for(facts.lease_source.shortest_promise());
-  // A program that uses the library must stop working when its lease expires, despite any delay.
+  // Under --warm, a program that uses the library must stop working when its lease expires.
   const Duration extra = facts.settings.uses_library ? Duration{0} : workload.safe_takeover_delay();
   if (*workload.grace <= limit + extra) return {};
   if (*workload.grace <= workload.grace_for(facts.lease_source.promise()) + extra) {

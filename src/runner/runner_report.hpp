@@ -21,13 +21,14 @@ struct RunnerFacts {
   const supervise::SupervisorDriver& driver;
   const UnitProblems& unit;
   const std::optional<ReadyCheck>& ready_check;  ///< None: the service has no --ready.
-  bool waits_for_library = false;  ///< The --warm command has not called ddg_join() yet.
-  bool waits_for_unit = false;     ///< The service has UNIT=, and that unit is not active yet.
-  bool is_stopping = false;        ///< The runner is about to exit.
+  bool waits_for_library = false;    ///< The --warm command has not called ddg_join() yet.
+  bool library_wants_delay = false;  ///< The --warm command has asked for a takeover delay.
+  bool waits_for_unit = false;       ///< The service has UNIT=, and that unit is not active yet.
+  bool is_stopping = false;          ///< The runner is about to exit.
 };
 
-/// A warning that the service gets less time to stop than DUCK_GRACE asks for. Empty: it gets
-/// enough, or this runner does not know the limit.
+/// A warning that the service gets less time to stop than DUCK_GRACE or its program asks for.
+/// Empty: it gets enough, or this runner does not know the limit.
 [[nodiscard]] std::string grace_warning(const RunnerFacts& facts);
 [[nodiscard]] names::Report report_of(const RunnerFacts& facts);
 /// One sentence about this machine: "waiting as a spare for mail". `trouble` is

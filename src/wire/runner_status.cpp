@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "raft/text.hpp"
 #include "wire/described_runners.hpp"
 #include "wire/duration.hpp"
 #include "wire/json_reader.hpp"
@@ -48,14 +49,21 @@ std::vector<std::string> fingerprint_values(const std::vector<std::string>& fing
   return values;
 }
 
-std::vector<std::string> shared_fingerprints(const std::vector<std::string>& fingerprints) {
+/// A program that uses the library has no fingerprint for its delay, so the delay is added here.
+std::vector<std::string> shared_fingerprints(const RunnerStatus& runner) {
   std::vector<std::string> shared;
-  for (const std::string& fingerprint : fingerprints) {
+  if (is_library_client(runner) && runner.delay > Duration{0})
+    shared.push_back("delay=" + duckduckgoose::to_text(*runner.delay));
+  for (const std::string& fingerprint : runner.job) {
     const bool counts = fingerprint.starts_with("kind=") || fingerprint.starts_with("vip=") ||
                         fingerprint.starts_with("delay=");
     if (counts) shared.push_back(fingerprint);
   }
   return shared;
+}
+
+bool is_library_client(const RunnerStatus& runner) {
+  return runner.job.size() == 1 && runner.job.front() == "kind=library";
 }
 
 /// An older node passes on only the runner's fingerprints, which omit a delay of 0.

@@ -51,8 +51,9 @@ struct RunnerStatus {
 [[nodiscard]] std::vector<std::string> fingerprint_values(
     const std::vector<std::string>& fingerprints, std::string_view key);
 /// The fingerprints that must match on all machines: kind, virtual IPs and takeover delay.
-[[nodiscard]] std::vector<std::string> shared_fingerprints(
-    const std::vector<std::string>& fingerprints);
+[[nodiscard]] std::vector<std::string> shared_fingerprints(const RunnerStatus& runner);
+/// True for a program that uses the library without a runner. Its only fingerprint is its kind.
+[[nodiscard]] bool is_library_client(const RunnerStatus& runner);
 /// The service's takeover delay on this machine. None: the delay is unknown.
 [[nodiscard]] std::optional<Duration> takeover_delay_of(const RunnerStatus& runner);
 /// The resources that only one service at a time can use: "systemd unit nginx.service", "virtual IP

@@ -82,7 +82,7 @@ Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
   for (const std::string& name : services) {
     const bool is_library = std::ranges::any_of(it.members, [&](const ProbedNode* member) {
       const auto* const runner = runner_on(*member, name);
-      return runner != nullptr && runner->job == std::vector<std::string>{"kind=library"};
+      return runner != nullptr && wire::is_library_client(*runner);
     });
     if (!is_library) units += " duckduckgoose@" + name;
   }

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <set>
@@ -38,14 +39,15 @@ std::map<std::string, std::vector<Reported>> with_settings(const ProbedNodes& me
 Reported usual_of(const std::vector<Reported>& runners, auto part) {
   return *std::ranges::max_element(runners, {}, [&](const Reported& it) {
     const auto is_alike = [&](const Reported& other) {
-      return part(other.second->job) == part(it.second->job);
+      return std::invoke(part, *other.second) == std::invoke(part, *it.second);
     };
     return std::pair{std::ranges::count_if(runners, is_alike), is_active(it.second->state)};
   });
 }
 
 /// "UNIT, virtual IP 10.0.0.7", optionally followed by ", DUCK_TAKEOVER_DELAY=20s"
-std::string identity_text(const Fingerprints& fingerprints) {
+std::string identity_text(const wire::RunnerStatus& runner) {
+  const Fingerprints fingerprints = wire::shared_fingerprints(runner);
   const std::map<std::string, std::string> kinds{{"unit", "UNIT"},
                                                  {"command", "CMD"},
                                                  {"warm", "DUCK_WARM=yes"},
@@ -54,9 +56,11 @@ std::string identity_text(const Fingerprints& fingerprints) {
   const std::string kind = joined(wire::fingerprint_values(fingerprints, "kind"));
   const Fingerprints addresses = wire::fingerprint_values(fingerprints, "vip");
   const Fingerprints delay = wire::fingerprint_values(fingerprints, "delay");
+  const char* const option =
+      wire::is_library_client(runner) ? ", takeover_delay=" : ", DUCK_TAKEOVER_DELAY=";
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
          (addresses.empty() ? ", no virtual IP" : ", virtual IP " + abbreviate_list(addresses)) +
-         (delay.empty() ? "" : ", DUCK_TAKEOVER_DELAY=" + delay.front());
+         (delay.empty() ? "" : option + delay.front());
 }
 
 /// The service file settings whose fingerprints differ, such as "CMD, DUCK_HEALTH".
@@ -274,21 +278,21 @@ void find_service_mismatches(const Evidence& it, Findings& found) {
   }
   for (const auto& [name, runners] : with_settings(it.members)) {
     const auto [usual_node, usual] = usual_of(runners, wire::shared_fingerprints);
-    if (!wire::fingerprint_values(usual->job, "delay").empty()) find_ignored_delay(it, name, found);
+    if (wire::takeover_delay_of(*usual) > Duration{0}) find_ignored_delay(it, name, found);
     for (const auto& [node, runner] : runners) {
-      if (wire::shared_fingerprints(runner->job) == wire::shared_fingerprints(usual->job)) continue;
+      if (wire::shared_fingerprints(*runner) == wire::shared_fingerprints(*usual)) continue;
       found.add(
           "name_differs", node->address,
           fmt::format("has settings for service {} ({}) that differ from those on {} ({})", name,
-                      identity_text(runner->job), usual_node->address, identity_text(usual->job)),
-          file_of(it, *node, name));
+                      identity_text(*runner), usual_node->address, identity_text(*usual)),
+          wire::is_library_client(*runner) ? Remedy{} : file_of(it, *node, name));
     }
   }
 }
 
 void note_services(const ProbedNodes& members, Findings& found) {
   for (const auto& [name, runners] : with_settings(members)) {
-    const auto [usual_node, usual] = usual_of(runners, std::identity{});
+    const auto [usual_node, usual] = usual_of(runners, &wire::RunnerStatus::job);
     // If the service has no spare, find_unready_spares() reports the machines that are not ready.
     const bool has_spare = std::ranges::any_of(runners, [](const Reported& it) {
       return it.second->state == names::ServiceState::waiting;
@@ -301,8 +305,7 @@ void note_services(const ProbedNodes& members, Findings& found) {
         found.add("settings", node->address,
                   fmt::format("reports for service {}: {}", name, runner->why), {});
       }
-      const bool is_fault =
-          wire::shared_fingerprints(runner->job) != wire::shared_fingerprints(usual->job);
+      const bool is_fault = wire::shared_fingerprints(*runner) != wire::shared_fingerprints(*usual);
       // A program that uses the library reports only its kind.
       const bool is_told = runner->job.size() > 1 && usual->job.size() > 1;
       const std::string differences = differences_of(runner->job, usual->job);

@@ -171,7 +171,7 @@ void show_names(wire::MetricsWriter& out, const LocalServices& local,
        [](const auto& it) {
          return it.job.empty()
                     ? std::nullopt
-                    : std::optional{wire::fingerprint_hash(wire::shared_fingerprints(it.job))};
+                    : std::optional{wire::fingerprint_hash(wire::shared_fingerprints(it))};
        });
   out.gauge(wire::state_metric);
   for (const auto& [name, runner] : runners) {

@@ -150,6 +150,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   }
   if (request == nullptr || runner.is_report_only) return;
   runner.asked_at = net::Loop::now();
+  runner.blocks = request->blocks;
   runner.is_clean = request->is == names::ClaimState::waits || runner.report.unready;
   runner.frees_vip = runner.frees_vip || request->frees_vip;
   listener_.on_request(from, *request);
@@ -269,6 +270,7 @@ void RunnerServer::respond(names::RunnerId to, const names::RunnerResponse& resp
   send(to, response);
   if (!runner.is_library) return;
   using enum names::ServiceState;
+  if (runner.blocks) return set_state(runner, stopping, "its program is finishing its work");
   set_state(runner, response.token ? running : runner.is_clean ? waiting : aside);
 }
 

@@ -114,6 +114,7 @@ class RunnerServer {
     /// The runner is a program that uses the library. It sends no reports, so the node generates
     /// them.
     bool is_library = false;
+    bool blocks = false;              ///< RunnerRequest::blocks, from the runner's last request.
     std::string name{};               ///< The name that the runner wants.
     std::vector<std::string> vips{};  ///< See RunnerHello::vips.
     /// Identifies the runner's processes. It contains no PIDs if this node cannot see the runner's

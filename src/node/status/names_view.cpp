@@ -85,7 +85,7 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
     wire::MachineState machine{
         .id = id, .address = display_address_of(inputs, id), .state = status.state};
     if (!status.why.empty()) machine.why = status.why.substr(0, why_bytes_max);
-    if (const auto own = wire::shared_fingerprints(status.job); !own.empty()) {
+    if (const auto own = wire::shared_fingerprints(status); !own.empty()) {
       if (identity.empty()) identity = own;
       if (shown.vips.empty() && !is_held) shown.vips = wire::fingerprint_values(own, "vip");
       shown.differs = shown.differs || own != identity;
