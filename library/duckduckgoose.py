@@ -1,31 +1,42 @@
 """Leader election for a service such as "mail". Only one program in a cluster holds it at a time.
 
-    for turn in duckduckgoose.join("mail"):
+    duckduckgoose.lead("mail", send_mail, interval=30, takeover_delay=20)
+
+To run the loop yourself, use join():
+
+    for turn in duckduckgoose.join("mail", takeover_delay=20):
         while turn.goes_on():
             send_one_mail(turn.token)
 
 With asyncio, use `async with`, `async for` and Turn.sleep_async().
 
-The service is released only explicitly: by stopped(), close(), or leaving a `with` block or a `for`
-iteration. Garbage collection and interpreter exit never release it, because threads might still be
-working.
+After join(), the service is released only explicitly: by stopped(), close(), or leaving a `with`
+block or a `for` iteration. Garbage collection and interpreter exit never release it, because
+threads might still be working.
 
 Times are in seconds. See duckduckgoose.h for the behaviour of each function.
 """
 
+import atexit
 import ctypes
 import dis
 import errno
+import inspect
 import logging
 import os
 import select
 import sys
+import threading
 import time
 from types import CodeType, FrameType
 from typing import AsyncIterator, Callable, Iterator, Optional, Union
 
+_Where = Union[str, int, "os.PathLike[str]", None]
 _INT_MAX = 2**31 - 1
-_GENERATORS = 0x20 | 0x200  # inspect.CO_GENERATOR and CO_ASYNC_GENERATOR
+_STOP_TIME = 8.0
+_GENERATORS = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
+_NOT_SYNCHRONOUS = ("the task must finish its work before it returns, so it cannot be `async def` "
+                    "or a generator; call asyncio.run() in a plain function, or use join()")
 _WARNINGS = {
     errno.EACCES: "the local node rejected the request for service %(name)s: %(why)s; retrying",
     errno.ENOENT: "cannot request service %(name)s: %(why)s; retrying",
@@ -57,7 +68,8 @@ for _name, *_types in (("join", ctypes.c_char_p, ctypes.POINTER(_Options)),
                        ("fd", ctypes.c_void_p), ("wake", ctypes.c_void_p),
                        ("why", ctypes.c_void_p, ctypes.c_char_p, ctypes.c_size_t),
                        ("goose", ctypes.c_void_p, ctypes.c_char_p, ctypes.c_size_t),
-                       ("leave", ctypes.c_void_p)):
+                       ("leave", ctypes.c_void_p),
+                       ("memory_move", ctypes.c_char_p), ("memory_lose", ctypes.c_char_p)):
     getattr(_library, f"ddg_{_name}").argtypes = _types
 
 
@@ -156,7 +168,8 @@ class Turn:
         self._election, self.token = election, token
 
     def goes_on(self) -> bool:
-        return bool(_call(_library.ddg_goes_on, self._election._handle, self.token))
+        return (not self._election._is_stopping
+                and bool(_call(_library.ddg_goes_on, self._election._handle, self.token)))
 
     def sleep(self, seconds: float) -> bool:
         """Pauses, and returns whether the turn goes on. Only the end of the turn, wake() and
@@ -165,7 +178,7 @@ class Turn:
         end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0 and (fd := self._sleep_fd()) is not None:
             try:
-                if _await_readable(fd, min(left, 3600)):
+                if self._election._is_stopping or _await_readable(fd, min(left, 3600)):
                     break
             finally:
                 os.close(fd)
@@ -176,6 +189,8 @@ class Turn:
         end = time.monotonic() + seconds
         while (fd := self._sleep_fd()) is not None:
             try:
+                if self._election._is_stopping:
+                    end = 0
                 left = max(0.0, end - time.monotonic())
                 if await _await_readable_async(fd, min(left, 3600)) or not time.monotonic() < end:
                     break
@@ -187,7 +202,7 @@ class Turn:
         """Returns None if the election is closed."""
         handle = self._election._handle
         try:
-            fd = _library.ddg_sleep_fd(handle, self.token) if handle else None
+            fd = int(_library.ddg_sleep_fd(handle, self.token)) if handle else None
         finally:
             del handle  # as in _call()
         if fd == -1:
@@ -195,7 +210,8 @@ class Turn:
         return fd
 
     def _end_sleep(self) -> bool:
-        return bool(_call(_library.ddg_sleep, self._election._handle, self.token, 0))
+        _call(_library.ddg_sleep, self._election._handle, self.token, 0)
+        return self.goes_on()
 
     def left(self) -> float:
         return _call(_library.ddg_left_ms, self._election._handle, self.token) / 1000
@@ -282,6 +298,7 @@ class Election:
         self.turn: Optional[Turn] = None
         self._name = name
         self._is_woken = False
+        self._is_stopping = False  # Set by LeaderTask.stop().
         self._trouble = 0  # The errno of the last ddg_why().
         self._process = os.getpid()
 
@@ -411,9 +428,8 @@ def _clamp(number: float) -> int:
     return int(max(-1, min(number, _INT_MAX)))
 
 
-def join(name: str, where: Union[str, int, "os.PathLike[str]", None] = None, priority: int = 100,
-         stop_time: float = 8.0, kill: bool = True, alone: bool = False,
-         takeover_delay: float = 0.0) -> Election:
+def join(name: str, where: _Where = None, priority: int = 100, stop_time: float = _STOP_TIME,
+         kill: bool = True, alone: bool = False, takeover_delay: float = 0.0) -> Election:
     """Starts competing for the name. Raises OSError if the name or an option is invalid.
 
     Set `takeover_delay` to the longest piece of work plus a tenth, in every replica.
@@ -423,3 +439,108 @@ def join(name: str, where: Union[str, int, "os.PathLike[str]", None] = None, pri
         stop_ms=_clamp(stop_time * 1000), no_kill=not kill, alone=alone,
         takeover_delay_ms=_clamp(takeover_delay * 1000),
         explain_kill=sys.__stderr__ is not None))  # Otherwise descriptor 2 can be any file.
+
+
+class LeaderTask:
+    """The background thread that lead() has started."""
+
+    def __init__(self, election: Election, task: Callable[[Turn], object], interval: float,
+                 stop_time: float) -> None:
+        self._election, self._task = election, task
+        self._interval, self._stop_time = interval, stop_time
+        self._has_ended = False
+        # Python waits for other threads before it runs exit handlers, so this must be a daemon.
+        self._thread = threading.Thread(target=self._run, name=f"lead {election._name}",
+                                        daemon=True)
+        self._thread.start()
+        atexit.register(self.stop)
+
+    def stop(self) -> bool:
+        """Makes goes_on() false, and waits up to the stop time for the call in progress.
+
+        Returns whether this process has left the election. If not, it leaves as soon as the call
+        returns. When called from the task, this method does not wait.
+        """
+        if self._is_inherited():
+            return True
+        self._election._is_stopping = True
+        self._election.wake()
+        if threading.current_thread() is self._thread:
+            return False
+        # Polling needs no lock, so a signal handler can interrupt this wait or call stop() again.
+        end = time.monotonic() + self._stop_time
+        while not self._has_ended:
+            if time.monotonic() >= end:
+                _logger().warning(
+                    "service %s is still held, because its task did not return within %g s; raise "
+                    "takeover_delay, or check turn.goes_on() more often",
+                    self._election._name, self._stop_time)
+                return False
+            time.sleep(0.005)
+        return True
+
+    def _is_inherited(self) -> bool:
+        return os.getpid() != self._election._process
+
+    def _run(self) -> None:
+        try:
+            while not self._election._is_stopping:
+                try:
+                    self._take_turn()
+                except OSError as error:  # A busy server can run out of descriptors for a while.
+                    _logger().warning("cannot wait for service %s: %s; retrying",
+                                      self._election._name, error)
+                    time.sleep(1)
+        finally:
+            self._election.close()
+            self._has_ended = True
+
+    def _take_turn(self) -> None:
+        if turn := self._election.wait():
+            with turn:
+                while turn.goes_on():
+                    self._call_task(turn)
+                    turn.sleep(self._interval)
+
+    def _call_task(self, turn: Turn) -> None:
+        try:
+            if inspect.isawaitable(self._task(turn)):  # A lambda can hide an `async def`.
+                raise TypeError(_NOT_SYNCHRONOUS)
+        except BaseException:  # sys.exit() would silently end the task on each replica in turn.
+            if self._is_inherited():
+                raise
+            _logger().exception("the task for service %s failed", self._election._name)
+
+
+def _defers_its_work(function: object) -> bool:
+    return (inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function)
+            or inspect.isgeneratorfunction(function))
+
+
+def lead(name: str, task: Callable[[Turn], object], interval: float = 1.0, *, where: _Where = None,
+         priority: int = 100, stop_time: float = _STOP_TIME, kill: bool = True, alone: bool = False,
+         takeover_delay: float = 0.0) -> LeaderTask:
+    """Calls task(turn) in a background thread whenever this program holds the name, with a pause of
+    `interval` after each call. Exceptions are logged. The other arguments are those of join().
+
+    The task must finish its work before it returns. LeaderTask.stop() runs at exit, but not after
+    an unhandled SIGTERM.
+    """
+    if not callable(task):
+        raise TypeError(f"invalid task {task!r}: expected a function that takes a turn")
+    if _defers_its_work(task) or _defers_its_work(type(task).__call__):
+        raise TypeError(_NOT_SYNCHRONOUS)
+    if not interval >= 0:
+        raise ValueError(f"invalid interval {interval!r}: expected 0 or more seconds")
+    election = join(name, where, priority, stop_time, kill, alone, takeover_delay)
+    return LeaderTask(election, task, interval, max(stop_time or _STOP_TIME, takeover_delay))
+
+
+def memory_move(name: str) -> None:
+    """For tests with where="memory": asks the holder to hand over."""
+    _library.ddg_memory_move(name.encode())
+
+
+def memory_lose(name: str) -> None:
+    """For tests with where="memory": expires the holder's lease, and skips any takeover delay."""
+    _library.ddg_memory_lose(name.encode())

@@ -7,5 +7,6 @@ def write_report(token: int) -> None:
     print("writing the report with token", token, flush=True)
 
 
-with duckduckgoose.join("report") as report, report.wait() as turn:
-    write_report(turn.token)
+with duckduckgoose.join("report") as report:
+    if turn := report.wait():
+        write_report(turn.token)

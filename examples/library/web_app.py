@@ -1,10 +1,9 @@
-"""A web application. Every replica serves requests, and one also sends reminders every 30 s."""
+"""A web application. Every replica serves requests, and one also sends mail every 30 s."""
 
 import http.server
 import os
 import signal
 import sys
-import threading
 
 import duckduckgoose
 
@@ -16,28 +15,14 @@ class Hello(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"hello\n")
 
 
-def send_reminders(token: int) -> None:
-    print("sending reminders with token", token, flush=True)
+def send_mail(turn: duckduckgoose.Turn) -> None:
+    print("sending mail with token", turn.token, flush=True)
 
 
-signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 server = http.server.ThreadingHTTPServer(("localhost", int(os.getenv("PORT", "8000"))), Hello)
-
-
-def lead() -> None:
-    with election:  # Closes the election once the work has ended.
-        for turn in election:
-            while turn.goes_on() and not stopping.is_set():
-                send_reminders(turn.token)
-                turn.sleep(30)
-
-
-election, stopping = duckduckgoose.join("reminders"), threading.Event()
-task = threading.Thread(target=lead)
+signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+mail = duckduckgoose.lead("mail", send_mail, interval=30, takeover_delay=20)
 try:
-    task.start()
     server.serve_forever()
-finally:  # The application's shutdown hook.
-    stopping.set()
-    election.wake()
-    task.join()
+finally:
+    mail.stop()  # Waits for the mail in progress.

@@ -1,8 +1,11 @@
 """Fixtures for the tests of the client library. Their arguments are PROGRAM LIBRARY."""
 
+import json
 import pathlib
+import signal
+import sys
 
-from . import ROOT, harness
+from . import ROOT, harness, overlap
 
 SOURCES = ROOT / "tests/e2e/library"
 
@@ -39,3 +42,40 @@ class WorkersTest(harness.ClusterTest):
         worker = self.node(Worker, node.port)
         worker.log = pathlib.Path(self.folder, f"worker-{len(self.nodes)}.log")
         return worker.start_at(node, *command, **options)
+
+
+class SlowWorkersTest(WorkersTest):
+    """Runs slow_worker.py, and fails if work for the service "mail" has overlapped."""
+
+    def tearDown(self):
+        super().tearDown()
+        self.assertEqual([str(it) for it in self.overlaps("mail")], [])
+
+    def book(self, name):
+        book = pathlib.Path(self.folder, f"{name}.book")
+        book.touch()
+        return book
+
+    def overlaps(self, name):
+        return overlap.check(overlap.parse(self.book(name).read_text()))
+
+    def start(self, node, name="mail", **options):
+        worker = self.worker(node, sys.executable, "-B", SOURCES / "slow_worker.py",
+                             self.book(name), json.dumps({"name": name} | options),
+                             wrapper=node.wrapper)
+        worker.until_line("waits")
+        return worker
+
+    def until_service(self, node, key, name="mail"):
+        """Waits until `key` is set in the service's status, and returns that status."""
+        return harness.until(f"the status of {name} has {key!r}", lambda: next(
+            (it for it in self.ask(node, "/names")["names"] if it["name"] == name and it.get(key)),
+            None))
+
+    @staticmethod
+    def finish(worker):
+        """Lets the worker finish its current piece of work, once its turn is ending."""
+        pieces = len(worker.lines("begin"))
+        worker.until_line("turn is ending", pieces)
+        worker.signal(signal.SIGUSR1)
+        worker.until_line("sent", pieces)

@@ -76,9 +76,10 @@ class Examples(WorkersTest):
         worker = self.worker(self.node(), sys.executable, "-B", "-c", program)
         self.assertEqual(worker.until_line("result"), "result None True True")
 
-    def test_unit_test_example_passes(self):
-        program = self.worker(self.node(), *self.compiled("lost_name"))
-        self.assertEqual(program.wait(), 0, program.words())
+    def test_unit_test_examples_pass(self):
+        for command in self.compiled("lost_name"), self.script("lost_name.py"):
+            program = self.worker(self.node(), *command)
+            self.assertEqual(program.wait(), 0, program.words())
 
     def test_report_job_runs_and_exits(self):
         program = self.worker(self.first(), *self.script("report.py"))
@@ -122,6 +123,12 @@ class Examples(WorkersTest):
         self.assert_says(runner, "joined service mail, but its runner is for service scheduler")
         self.assert_says(runner, "has not called ddg_join() for service scheduler")
 
+    def test_runner_and_program_both_warn_that_a_takeover_delay_does_not_apply(self):
+        runner = self.warm("mail", "PORT=0", *self.script("web_app.py"))
+        runner.until_line("sending mail")
+        self.assert_says(runner, "takeover_delay gives service mail no extra time")
+        self.assert_says(runner, "under --warm, the program's takeover delay gives it no extra")
+
     @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
     def test_javascript_client_hands_over_and_takes_over(self):
         self.check_client("node", EXAMPLES / "wait.js")
@@ -137,10 +144,16 @@ class Examples(WorkersTest):
 
     def test_code_blocks_in_the_manual_match_the_example_files(self):
         files = "\n".join(it.read_text() for it in EXAMPLES.iterdir() if it.is_file())
-        blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
-        self.assertEqual(len(blocks), 7)
+        pages = PAGE + "".join((ROOT / it).read_text(encoding="utf-8")
+                               for it in ("README.md", "docs/applications.md"))
+        blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", pages, re.MULTILINE | re.DOTALL)
+        self.assertEqual(len(blocks), 11)
         for block in blocks:
             self.assertIn(block, files)
+
+    def test_python_examples_pass_mypy_with_the_types_of_the_library(self):
+        subprocess.run(["mypy", "--strict", "--ignore-missing-imports", "--cache-dir=/dev/null",
+                        ROOT / "library/duckduckgoose.py", *EXAMPLES.glob("*.py")], check=True)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 usage: observed.py EXAMPLE SERVICE SPEED OWNER BOOK
 
 A work item is a call of one of the example's `send_` functions. The example joins SERVICE instead
-of its own service, and its pauses are SPEED times shorter.
+of its own service, without a takeover delay, and its pauses are SPEED times shorter.
 """
 
 import os
@@ -24,14 +24,14 @@ def main(example, service, speed, owner, book):
                 and code.co_filename == example:
             kind = "start" if event == "call" else "beat"
             now = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
-            os.write(fd, f"{frame.f_locals['token']} {owner} {os.getpid()} {kind} {now} "
-                         f"{code.co_name}\n".encode())
+            token = frame.f_locals.get("token") or frame.f_locals["turn"].token
+            os.write(fd, f"{token} {owner} {os.getpid()} {kind} {now} {code.co_name}\n".encode())
 
     def faster(sleep):
         return lambda turn, seconds: sleep(turn, seconds / int(speed))
 
     join, turn = duckduckgoose.join, duckduckgoose.Turn
-    duckduckgoose.join = lambda _: join(service)
+    duckduckgoose.join = lambda *_: join(service)
     turn.sleep, turn.sleep_async = faster(turn.sleep), faster(turn.sleep_async)
     sys.setprofile(log)
     threading.setprofile(log)

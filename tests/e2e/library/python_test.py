@@ -315,7 +315,7 @@ class Asyncio(MemoryTest, unittest.IsolatedAsyncioTestCase):
         task, event = await self.lead(self.join())
         held.stopped()
         first = await event()
-        duckduckgoose._library.ddg_memory_move(holder._name.encode())
+        duckduckgoose.memory_move(holder._name)
         self.assertIs(await event(), False)
         holder.wait(0).stopped()
         self.assertGreater((await event()).token, first.token)

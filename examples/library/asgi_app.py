@@ -1,0 +1,23 @@
+"""A Starlette application in which one replica sends the mail. Run `uvicorn asgi_app:app`."""
+
+import asyncio
+import contextlib
+from typing import AsyncIterator
+
+from starlette.applications import Starlette
+
+import duckduckgoose
+
+
+def send_mail(turn: duckduckgoose.Turn) -> None:
+    print("sending mail with token", turn.token, flush=True)
+
+
+@contextlib.asynccontextmanager
+async def lifespan(app: Starlette) -> AsyncIterator[None]:
+    mail = duckduckgoose.lead("mail", send_mail, interval=30, takeover_delay=20)
+    yield
+    await asyncio.to_thread(mail.stop)
+
+
+app = Starlette(lifespan=lifespan)
