@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -103,7 +104,7 @@ class FakeNode {
   std::string answer_to(const std::string& text) {
     const auto said = wire::decode_runner_message(text).value();
     const auto* const ask = std::get_if<names::RunnerRequest>(&said);
-    if (ask == nullptr) return wire::encode_line(names::NodeHello{.id = NodeId{1}});
+    if (ask == nullptr) return wire::encode_line(names::NodeHello{.id = NodeId{1}, .delays = true});
     if (asks_ == 0 && token_ > 1000) return {};
     names::RunnerResponse told{.number = ask->number,
                                .lasts = lasts_,
@@ -385,6 +386,55 @@ TEST_F(LongTurn, does_not_expire_early_if_chrony_speeds_up_the_system_clock) {
 TEST_F(LongTurn, expires_while_the_machine_is_suspended) {
   clocks_pass(0, 0, 9'902);
   EXPECT_FALSE(turn->goes_on());
+}
+
+/// Like LongTurn, but with a takeover delay, and with an explanation before the kill.
+struct LongTurnWithDelay : testing::Test {
+  static ddg_options delaying(ddg_options options) {
+    options.takeover_delay_ms = 300'000;
+    options.explain_kill = 1;
+    return LongTurn::killing(options);
+  }
+  /// The thread sleeps for minutes during the lease, and for seconds after it.
+  static bool until_thread_sleeps(bool for_minutes) {
+    const auto end = std::chrono::steady_clock::now() + limit;
+    while ((thread_pause_ms() > 60'000) != for_minutes) {
+      if (std::chrono::steady_clock::now() > end) return false;
+      std::this_thread::sleep_for(1ms);
+    }
+    return true;
+  }
+  /// Advances the clocks beyond the lease. Returns whether the thread has gone back to sleep.
+  bool skip(std::chrono::milliseconds time) {
+    if (!until_thread_sleeps(true)) return false;
+    clocks_pass(time / 1s, time / 1s, 0);
+    mail.wake();
+    return until_thread_sleeps(false);
+  }
+
+  FakeNode node{0, 10'101s};
+  Election mail{"mail", delaying(node.options())};
+  std::optional<Turn> turn = mail.wait_for(limit);
+};
+
+TEST_F(LongTurnWithDelay, rearms_the_kill_timer_halfway_to_the_end_of_the_delay) {
+  ASSERT_TRUE(skip(turn->left() - 2s));  // Less than 3 s remain.
+  const int pause_ms = thread_pause_ms();
+  // On a busy machine, the deadline might have passed already.
+  EXPECT_TRUE(pause_ms <= 1501 || turn->left() == 0ms) << pause_ms;
+}
+
+TEST_F(LongTurnWithDelay, does_not_wait_for_a_full_pipe_to_explain_the_kill) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(pipe(ends.data()), 0);
+  const Descriptor out{ends[0]};
+  const Descriptor into{ends[1]};
+  const std::string filler(static_cast<std::size_t>(fcntl(into.get(), F_GETPIPE_SZ)), 'x');
+  ASSERT_EQ(write(into.get(), filler.data(), filler.size()), std::ssize(filler));
+  const Descriptor original{dup(STDERR_FILENO)};
+  dup2(into.get(), STDERR_FILENO);
+  EXPECT_TRUE(skip(turn->left() + 2s));
+  dup2(original.get(), STDERR_FILENO);
 }
 
 // Threads wait, wake, join, query and fork concurrently while turns begin and end.

@@ -178,6 +178,11 @@ class Processes(WorkersTest):
                 node.give(7, superseded=True)
                 self.assertEqual(program.wait(), -signal.SIGKILL)
 
+    def test_kill_is_not_explained_if_python_started_without_standard_error(self):
+        program, node = self.stubborn("sys.__stderr__ = None")  # Descriptor 2 could be a database.
+        node.give(7, superseded=True)
+        self.assertEqual((program.wait(), program.words()), (-signal.SIGKILL, "begin\n"))
+
 
 if __name__ == "__main__":
     ctypes.CDLL(harness.path_argument(2))  # Preloaded, so that the module can load it by name.

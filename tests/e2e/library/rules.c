@@ -1,11 +1,13 @@
 #define _GNU_SOURCE 1  // NOLINT(bugprone-reserved-identifier)
 #include "rules.h"
 
+#include <poll.h>
 #include <time.h>
 
 // Gives the library clocks that a test can advance, and a timer that does not kill the process.
 static int64_t ahead[CLOCK_BOOTTIME + 1];
 static int64_t timer_end;
+static int pause_ms;
 
 static int fake_clock_gettime(clockid_t clock, struct timespec* time) {
   clock_gettime(clock, time);
@@ -17,6 +19,12 @@ static int fake_timer_settime(timer_t timer, int flags, const struct itimerspec*
   __atomic_store_n(&timer_end, when->it_value.tv_sec, __ATOMIC_SEQ_CST);
   return 0;
 }
+static int observed_poll(struct pollfd* ends, nfds_t count, int timeout_ms) {
+  // Only an election's thread polls two descriptors.
+  if (count == 2) __atomic_store_n(&pause_ms, timeout_ms, __ATOMIC_SEQ_CST);
+  return poll(ends, count, timeout_ms);
+}
+#define poll observed_poll
 #define clock_gettime fake_clock_gettime
 #define timer_settime fake_timer_settime
 #include "duckduckgoose.c"  // NOLINT(bugprone-suspicious-include)
@@ -32,6 +40,7 @@ int64_t timer_left(void) {
   clock_gettime(CLOCK_BOOTTIME, &boot);
   return __atomic_load_n(&timer_end, __ATOMIC_SEQ_CST) - boot.tv_sec;
 }
+int thread_pause_ms(void) { return __atomic_load_n(&pause_ms, __ATOMIC_SEQ_CST); }
 
 struct rules* rules_for(const char* name, int64_t stop) {
   struct rules* const r = calloc(1, sizeof *r);

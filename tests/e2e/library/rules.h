@@ -29,6 +29,8 @@ void rules_hear(const char* line); /* Parses `line` as a node's first message. *
 void clocks_pass(int64_t hardware, int64_t corrected, int64_t suspended);
 int64_t timer_left(void); /* Time until the kill timer fires, on CLOCK_BOOTTIME. */
 
+int thread_pause_ms(void); /* The timeout with which an election's thread last went to sleep. */
+
 #ifdef __cplusplus
 }
 #endif
