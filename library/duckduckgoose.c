@@ -282,8 +282,8 @@ struct ddg_election {
   timer_t timer;  // Kills this process.
   int kills;
   int explains_kill;
-  int64_t explained;  // The deadline that explain_kill() last announced.
-  int is_inherited;   // This process was forked from the one that joined.
+  uint64_t explained;  // The token of the last turn for which explain_kill() was called.
+  int is_inherited;    // This process was forked from the one that joined.
   int wakes;  // The calls that have yet to see the last ddg_wake(): wakes_wait, wakes_sleep.
   int leaves;
   // ddg_goes_on() reads these two fields without the lock. On a 32-bit machine, the reads are
@@ -489,7 +489,7 @@ static void read_lines(ddg_election* e, int64_t now) {
 static int64_t explains_at(const ddg_election* e) {
   const struct rules* const r = &e->rules;
   const int is_ending = r->begun && r->last != NEVER;
-  if (!e->kills || !e->explains_kill || !is_ending || e->explained == over_at(r)) return NEVER;
+  if (!e->kills || !e->explains_kill || !is_ending || e->explained == r->token) return NEVER;
   return over_at(r) - sooner(r->reserve, r->stop) / 5;
 }
 
@@ -503,7 +503,7 @@ static void explain_kill(ddg_election* e) {
            (int)getpid(), e->rules.name, e->rules.why, (double)e->rules.delay / (1000 * MS),
            e->rules.has_delays ? ", and must be a tenth more than the longest piece of work"
                                : ", but does not apply under `run --warm` or with an old node");
-  e->explained = over_at(&e->rules);
+  e->explained = e->rules.token;
   unlock();
   struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
   if (poll(&output, 1, 0) > 0) (void)!write(STDERR_FILENO, text, strlen(text));

@@ -42,6 +42,7 @@ class SlowWork(SlowWorkersTest):
 
         namespaces.do(f"ip link set {b.link} master away")
         self.assertEqual(killed.wait(), -signal.SIGKILL)
+        self.assertEqual(len(killed.lines("duckduckgoose: about to kill")), 1, killed.words())
         harness.until("the control overlaps", lambda: self.overlaps("overlapped"))
         self.work_for_longer_than_a_lease()
         self.finish(on_b)
