@@ -453,7 +453,10 @@ class LeaderTask:
         self._thread = threading.Thread(target=self._run, name=f"lead {election._name}",
                                         daemon=True)
         self._thread.start()
-        atexit.register(self.stop)
+        _tasks.add(self)
+        # Exit handlers run in reverse order, so whatever the task uses is still set up.
+        atexit.unregister(_stop_tasks)
+        atexit.register(_stop_tasks)
 
     def stop(self) -> bool:
         """Makes goes_on() false, and waits up to the stop time for the call in progress.
@@ -463,8 +466,7 @@ class LeaderTask:
         """
         if self._is_inherited():
             return True
-        self._election._is_stopping = True
-        self._election.wake()
+        self._request_stop()
         if threading.current_thread() is self._thread:
             return False
         # Polling needs no lock, so a signal handler can interrupt this wait or call stop() again.
@@ -478,6 +480,10 @@ class LeaderTask:
                 return False
             time.sleep(0.005)
         return True
+
+    def _request_stop(self) -> None:
+        self._election._is_stopping = True
+        self._election.wake()
 
     def _is_inherited(self) -> bool:
         return os.getpid() != self._election._process
@@ -494,6 +500,7 @@ class LeaderTask:
         finally:
             self._election.close()
             self._has_ended = True
+            _tasks.discard(self)
 
     def _take_turn(self) -> None:
         if turn := self._election.wait():
@@ -504,12 +511,25 @@ class LeaderTask:
 
     def _call_task(self, turn: Turn) -> None:
         try:
-            if inspect.isawaitable(self._task(turn)):  # A lambda can hide an `async def`.
+            result = self._task(turn)  # A lambda can hide an `async def` or a generator.
+            if inspect.isawaitable(result) or inspect.isgenerator(result):
                 raise TypeError(_NOT_SYNCHRONOUS)
         except BaseException:  # sys.exit() would silently end the task on each replica in turn.
             if self._is_inherited():
                 raise
             _logger().exception("the task for service %s failed", self._election._name)
+
+
+_tasks: "set[LeaderTask]" = set()
+
+
+def _stop_tasks() -> None:
+    """Stops the tasks together, so that none begins a new call while another is finishing."""
+    tasks = [it for it in list(_tasks) if not it._is_inherited()]
+    for task in tasks:
+        task._request_stop()
+    for task in tasks:
+        task.stop()
 
 
 def _defers_its_work(function: object) -> bool:

@@ -121,11 +121,12 @@ class Lead(unittest.TestCase):
         for task in asyncio.sleep, functools.partial(asyncio.sleep), Sender(), generator:
             with self.subTest(task), self.assertRaisesRegex(TypeError, "async def"):
                 self.lead(task)
-        hidden = asyncio.sleep(0)
-        self.addCleanup(hidden.close)
-        with self.assertLogs("duckduckgoose") as log:
-            self.lead(lambda _: hidden)
-            self.assertIn("async def", until("the error is logged", lambda: log.output)[0])
+        for hidden in asyncio.sleep(0), generator(None):
+            self.addCleanup(hidden.close)
+            with self.assertLogs("duckduckgoose") as log:
+                mail = self.lead(lambda _: hidden)
+                self.assertIn("async def", until("the error is logged", lambda: log.output)[0])
+                mail.stop()
 
     def test_invalid_task_or_interval_is_rejected_before_joining(self):
         self.assertRaisesRegex(TypeError, "invalid task None", self.lead, None)
@@ -144,11 +145,22 @@ class Processes(WorkersTest):
             def task(turn):
                 began.set()
                 print("finished", turn.sleep(1000))
-            duckduckgoose.lead("mail", task, where="memory", stop_time=1000)
+            mail = duckduckgoose.lead("mail", task, where="memory", stop_time=1000)
             began.wait()
             if os.fork():
-                print("child", os.wait()[1], signal.getsignal(signal.SIGTERM) == signal.SIG_DFL)""")
+                print("child", os.wait()[1], signal.getsignal(signal.SIGTERM) == signal.SIG_DFL)
+            else:
+                assert mail.stop()""")
         self.assertEqual((program.wait(), program.words()), (0, "child 0 True\nfinished False\n"))
+
+    def test_exit_stops_all_tasks_together(self):
+        program = self.python("""
+            began, stopping = threading.Barrier(3), threading.Barrier(2, lambda: print("both"))
+            for name in "mail", "report":
+                duckduckgoose.lead(name, lambda it: (began.wait(), it.sleep(1000), stopping.wait()),
+                                   where="memory", stop_time=1000)
+            began.wait()""")
+        self.assertEqual((program.wait(), program.words()), (0, "both\n"))
 
     def stubborn(self, prepare=""):
         """Starts a program that never ends its turn. Returns it and its fake node."""
