@@ -159,6 +159,11 @@ struct Report {
   std::vector<std::string> units{};  ///< The IDs of the service's systemd units.
   /// The health check keeps failing and no spare has taken over. Nothing restarts the service.
   bool stranded = false;
+  /// This machine is standing aside because the service has just failed here.
+  bool gave_up = false;
+  /// A sentence on why a virtual IP cannot work on this machine: its link is down, its interface has
+  /// no address and no route, or its rules were refused. Empty: none of these applies.
+  std::string vip_unusable{};
   bool operator==(const Report&) const = default;
 };
 

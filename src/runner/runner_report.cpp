@@ -194,7 +194,8 @@ names::Report report_of(const RunnerFacts& facts) {
                        .notes = facts.settings.workload->notes(),
                        .job = facts.settings.fingerprints,
                        .unhealthy_token = facts.driver.supervisor().unhealthy_token(),
-                       .units = facts.settings.units};
+                       .units = facts.settings.units,
+                       .vip_unusable = facts.driver.why_vip_is_unusable()};
   if (!facts.settings.uses_library) {
     report.on_duck_failure = facts.driver.supervisor().last_hook().displayed_failure();
   }
@@ -212,6 +213,8 @@ names::Report report_of(const RunnerFacts& facts) {
   report.stranded = report.state == names::ServiceState::failing && stayed != nullptr &&
                     stayed->cause == supervise::GiveUpCause::unhealthy &&
                     !facts.driver.supervisor().service().is_restarting(now);
+  report.gave_up = !facts.lease_source.has_lease() &&
+                   facts.driver.supervisor().stand_aside().recent_failover(now) != nullptr;
   // The supervisor starts a warm command only after the processes of the earlier run are dead.
   report.reaped = facts.driver.supervisor().is_warm() &&
                   facts.driver.supervisor().service().counts().starts > 0;

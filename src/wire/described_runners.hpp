@@ -8,7 +8,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, job, cordoned, unready, stranded,
-                       unhealthy_token, stop_failed, delay, units))
+                       unhealthy_token, stop_failed, delay, units, gave_up, vip_unusable))
 
 namespace json {
 
@@ -26,6 +26,10 @@ template <>
 inline constexpr bool omit_if_default<&RunnerStatus::stop_failed> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::units> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerStatus::gave_up> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerStatus::vip_unusable> = true;
 
 }  // namespace json
 

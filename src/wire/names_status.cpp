@@ -14,12 +14,12 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address, link_down))
-BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
+BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready, gave_up))
 BOOST_DESCRIBE_STRUCT(DisabledStatus, (), (since, because, stopped, ran_on))
 BOOST_DESCRIBE_STRUCT(ServiceStatus, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
-                       delay_ms, stopping, disabled, link_down, units))
+                       delay_ms, stopping, disabled, link_down, units, vip_unusable))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -33,6 +33,10 @@ template <>
 inline constexpr bool json::is_lenient<NameStatus> = true;
 template <>
 inline constexpr bool json::omit_if_default<&MachineState::unready> = true;
+template <>
+inline constexpr bool json::omit_if_default<&MachineState::gave_up> = true;
+template <>
+inline constexpr bool json::omit_if_default<&ServiceStatus::vip_unusable> = true;
 template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::vips> = true;
 template <>

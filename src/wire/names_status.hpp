@@ -46,6 +46,7 @@ struct MachineState {
   names::ServiceState state = names::ServiceState::unknown;
   std::optional<std::string> why{};  ///< The reason for `state`, as a clause. None: none is needed.
   bool unready = false;              ///< The machine's readiness check has not passed.
+  bool gave_up = false;              ///< See names::Report::gave_up.
   bool operator==(const MachineState&) const = default;
 };
 
@@ -107,6 +108,7 @@ struct ServiceStatus {
   std::optional<DisabledStatus> disabled{};  ///< None: the service is enabled.
   bool link_down = false;  ///< The network link for one of the virtual IPs is down on the holder.
   std::vector<std::string> units{};  ///< The service's systemd units on its holder.
+  std::string vip_unusable{};        ///< The holder's names::Report::vip_unusable.
   bool operator==(const ServiceStatus&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;

@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(NodeHello, (),
                       (versions, version, cluster, id, refused, delays, jobs, notices, holds))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
-                       unhealthy_token, units, stranded))
+                       unhealthy_token, units, stranded, gave_up, vip_unusable))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (number, name, wanted))
@@ -118,6 +118,10 @@ template <>
 inline constexpr bool omit_if_default<&names::Report::unready> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Report::stranded> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Report::gave_up> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Report::vip_unusable> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Report::reaped> = true;
 template <>

@@ -32,6 +32,8 @@ struct RunnerStatus {
   /// node's version is too old to send it. Use takeover_delay_of().
   std::optional<Duration> delay{};
   std::vector<std::string> units{};  ///< See names::Report::units.
+  bool gave_up = false;              ///< See names::Report::gave_up.
+  std::string vip_unusable{};        ///< See names::Report::vip_unusable.
   bool operator==(const RunnerStatus&) const = default;
 };
 

@@ -80,7 +80,9 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
                       .stranded = report.stranded,
                       .unhealthy_token = report.unhealthy_token,
                       .delay = first.delay,
-                      .units = std::move(report.units)},
+                      .units = std::move(report.units),
+                      .gave_up = report.gave_up,
+                      .vip_unusable = std::move(report.vip_unusable)},
                      runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
   if (report.state == waiting && context_.directory.is_cordoned()) {

@@ -82,8 +82,10 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
   std::vector<std::string> identity;
   for (const auto& [id, runner] : service->second) {
     const wire::RunnerStatus& status = runner.status;
-    wire::MachineState machine{
-        .id = id, .address = display_address_of(inputs, id), .state = status.state};
+    wire::MachineState machine{.id = id,
+                               .address = display_address_of(inputs, id),
+                               .state = status.state,
+                               .gave_up = status.gave_up};
     if (!status.why.empty()) machine.why = status.why.substr(0, why_bytes_max);
     if (const auto own = wire::shared_fingerprints(status); !own.empty()) {
       if (identity.empty()) identity = own;
@@ -96,6 +98,7 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
     if (is_held && id == shown.goose->id) {
       show_state(shown, status);
       shown.units = status.units;
+      shown.vip_unusable = status.vip_unusable;
       shown.state_ms = shown.state == status.state ? ms_of(now - runner.since) : 0;
       if (!is_gone) machine.state = *shown.state;
     } else if (std::ranges::binary_search(waiting, id)) {

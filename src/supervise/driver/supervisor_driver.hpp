@@ -87,6 +87,10 @@ class SupervisorDriver {
   /// A sentence on why clients might not reach this machine at a virtual IP or through the
   /// Kubernetes Service (--kubernetes-service). Empty: no known reason.
   [[nodiscard]] std::string address_trouble() const;
+  /// See names::Report::vip_unusable.
+  [[nodiscard]] std::string why_vip_is_unusable() const {
+    return vip_monitor_ ? vip_monitor_->why_unusable() : "";
+  }
   [[nodiscard]] names::CarrierState carrier_state() const {
     return vip_monitor_ ? vip_monitor_->carrier_state() : names::CarrierState::up;
   }

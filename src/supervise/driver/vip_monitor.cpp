@@ -137,12 +137,14 @@ void VipMonitor::apply(const KernelReport& report) {
   const bool is_new_state = update_carrier_state(!link_down.empty());
   const bool is_other_link = std::exchange(link_down_warning_, link_down) != link_down;
   if (is_other_link) log_links(report);
-  const bool has_note =
-      !is_here && link_down.empty() && !has_hook() && !report.without_network.empty();
-  const std::string note =
-      has_note ? why_unreachable(report.without_network.front(), os::Reachability::no_network) : "";
+  const std::string no_network =
+      report.without_network.empty()
+          ? ""
+          : why_unreachable(report.without_network.front(), os::Reachability::no_network);
+  const bool is_other_network = std::exchange(no_network_warning_, no_network) != no_network;
+  const std::string note = !is_here && link_down.empty() && !has_hook() ? no_network : "";
   const bool is_other_note = std::exchange(no_address_note_, note) != note;
-  if (is_other_link || is_new_state || is_other_note) listener_.on_change();
+  if (is_other_link || is_new_state || is_other_network || is_other_note) listener_.on_change();
   if (conflict_warning_ == before) return;
   if (conflict_warning_.empty()) {
     log_.info("address",
@@ -220,6 +222,11 @@ void VipMonitor::on_guard_refused(const keeper::GuardRefused& refusal) {
     log_.warn("address", guard_warning_);
   }
   listener_.on_change();
+}
+
+const std::string& VipMonitor::why_unusable() const {
+  if (!link_down_warning_.empty()) return link_down_warning_;
+  return guard_warning_.empty() ? no_network_warning_ : guard_warning_;
 }
 
 const std::string& VipMonitor::trouble() const {

@@ -20,7 +20,7 @@ class VipMonitor {
   struct Listener {
     std::function<bool()> has_addresses;  ///< Whether this machine currently has the addresses.
     std::function<void()> on_free;    ///< Another program's conflicting address has been removed.
-    std::function<void()> on_change;  ///< trouble(), note() or carrier_state() has changed.
+    std::function<void()> on_change;  ///< A warning, note() or carrier_state() has changed.
   };
   /// `workload` must outlive this object.
   VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& workload, Listener listener);
@@ -42,6 +42,8 @@ class VipMonitor {
   [[nodiscard]] bool has_local_conflict() const { return !conflict_warning_.empty(); }
   /// A sentence on why clients might not reach this machine at an address. Empty: no known reason.
   [[nodiscard]] const std::string& trouble() const;
+  /// Like trouble(), but only for the causes that certainly keep clients away.
+  [[nodiscard]] const std::string& why_unusable() const;
   /// A sentence on why this spare might be unreachable if it took over. Empty: no known reason.
   [[nodiscard]] const std::string& note() const { return no_address_note_; }
   /// The state of the links that carry the addresses, as of the last poll. A link also counts as
@@ -66,11 +68,12 @@ class VipMonitor {
   const WorkloadSettings& settings_;
   Listener listener_;
   // Each of these strings describes a problem in a sentence, and is empty if there is none.
-  std::string duplicate_warning_;  ///< Another machine also has an address.
-  std::string conflict_warning_;   ///< Another program has added an address to this machine.
-  std::string no_route_warning_;   ///< Other machines have no route to an address.
-  std::string link_down_warning_;  ///< An interface is down or has lost its address.
-  std::string no_address_note_;    ///< An interface has never had an address.
+  std::string duplicate_warning_;   ///< Another machine also has an address.
+  std::string conflict_warning_;    ///< Another program has added an address to this machine.
+  std::string no_route_warning_;    ///< Other machines have no route to an address.
+  std::string link_down_warning_;   ///< An interface is down or has lost its address.
+  std::string no_network_warning_;  ///< An interface has no address and no route.
+  std::string no_address_note_;     ///< An interface has never had an address.
   /// The virtual IPs whose interface has had an address of its own since this process started.
   std::set<std::string> once_connected_;
   std::string guard_warning_;           ///< The kernel has refused the nftables rules.
