@@ -284,6 +284,8 @@ constexpr auto table = std::to_array<OptionSpec>({
      "Node to hand over to: an ID, ID prefix or address"},
     {Opt::because, "--because", "", "TEXT", {.syntax = verbatim},
      "Reason for the change, at most 200 bytes", "The reason is shown by `duckduckgoose history`."},
+    {Opt::no_verify, "--no-verify", "", "", {},
+     "Do not wait for moved services to start"},
     {Opt::limit, "--limit", "", "COUNT", {},
      "Number of tenures to show, from 1 to 100", "", "20", "", "-n"},
     {Opt::since, "--since", "", "TIME", {},

@@ -83,6 +83,7 @@ enum class Opt : std::uint8_t {
   nodes,
   show_once,
   strict,
+  no_verify,
   node_file,
   help,
   count,  ///< Not an option: the number of options. It must stay last.

@@ -161,8 +161,8 @@ struct Report {
   bool stranded = false;
   /// This machine is standing aside because the service has just failed here.
   bool gave_up = false;
-  /// A sentence on why a virtual IP cannot work on this machine: its link is down, its interface has
-  /// no address and no route, or its rules were refused. Empty: none of these applies.
+  /// A sentence on why a virtual IP cannot work on this machine: its link is down, its interface
+  /// has no address and no route, or its rules were refused. Empty: none of these applies.
   std::string vip_unusable{};
   bool operator==(const Report&) const = default;
 };

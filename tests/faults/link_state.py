@@ -76,11 +76,12 @@ class LinkState(harness.ClusterTest):
         self.assertIn("it is unreachable", out)
         self.assertIn(f"{self.b.address} (link down)", out)
 
-    def test_a_forced_move_warns_and_the_service_returns_to_the_working_link(self) -> None:
+    def test_a_forced_move_fails_and_the_service_returns_to_the_working_link(self) -> None:
         code, out, error = self.c.command("handover", "--name", "web", "--to", self.b.address)
-        self.assertEqual(code, 0, error)
+        self.assertEqual(code, 1, error)
         self.assertIn(self.b.address, out)
-        self.assertIn("warning", error)
+        self.assertIn("warning: the network interface", error)
+        self.assertIn(f"web failed on {self.b.address}: side is down", error)
         self.until_all("are back on machine a",
                        lambda it: (it.get("goose") or {}).get("address") == self.a.address)
         cause = "the network interface for its virtual IP was down"

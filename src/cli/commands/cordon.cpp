@@ -169,6 +169,30 @@ std::vector<Held> held_by(TargetNode target, NodeId node) {
   return held;
 }
 
+/// The services that must run elsewhere before the machine is safe to shut down.
+struct Expectation {
+  NameList services;
+  std::string machine;  ///< What to call the node in a command.
+};
+/// People run `cordon` again after an error, when the services have already left.
+Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId node) {
+  target.timeout = std::min(target.timeout, goose_query_timeout);
+  Expectation expected{fetch_services(target).value_or(NameList{}), wire::to_text(node)};
+  if (expected.services.empty()) return expected;
+  bool was_cordoned = false;
+  const auto known = fetch_members(values, target);
+  for (const wire::MemberStatus& it : known ? known->members : std::vector<wire::MemberStatus>{}) {
+    if (it.id != node) continue;
+    was_cordoned = it.cordoned.value_or(false);
+    if (!it.address.empty()) expected.machine = it.address;
+  }
+  std::erase_if(expected.services, [&](const wire::ServiceStatus& it) {
+    if (was_cordoned) return std::ranges::count(it.machines, node, &wire::MachineState::id) == 0;
+    return !it.goose || it.goose->id != node || it.state != names::ServiceState::running;
+  });
+  return expected;
+}
+
 /// Fails if an on-duck hook has failed for any of `held`. The node rations lookups of single
 /// services, so those that its own status shows to be fine are skipped.
 Expected<void> check_on_duck_hooks(const Values& values, const std::vector<Held>& held) {
@@ -366,6 +390,7 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   const std::string body = wire::to_json(wire::CordonRequest{.node = wire::to_text(node)});
   const bool is_cordon = call.command.name == "cordon";
   const std::vector<Held> held = is_cordon ? held_by(*target, node) : std::vector<Held>{};
+  const auto expected = is_cordon ? expected_elsewhere(call.values, *target, node) : Expectation{};
   auto done = print_change_result(
       call, *by_operator,
       ask_until_cordoned(*by_operator, "/" + std::string{call.command.name}, body, end));
@@ -374,8 +399,13 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   if (!obstacles) return std::unexpected(obstacles.error());
   if (auto can = check_on_duck_hooks(call.values, held); !can) return std::unexpected(can.error());
   if (!obstacles->empty()) return refuse_drain(*obstacles);
+  const auto verified = verify_moves(call.values, *target, node, expected.services, end);
   if (auto can = await_jobs(call, *target, node, end); !can) return std::unexpected(can.error());
-  return done;
+  if (verified) return done;
+  return refuse(exit_code::no,
+                "{}; the cordon remains in effect; fix the cause, or run `duckduckgoose uncordon "
+                "{}` so that the machine can take its services back",
+                verified.error().message, expected.machine);
 }
 
 }  // namespace duckduckgoose::cli

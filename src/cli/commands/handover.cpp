@@ -43,6 +43,16 @@ std::vector<wire::ServiceStatus> with_delay(const TargetNode& node, const std::s
   return names;
 }
 
+/// The status of the service `name`. None: it is not known to be running.
+std::optional<wire::ServiceStatus> if_running(TargetNode node, const std::string& name) {
+  if (name.empty()) return std::nullopt;
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  for (const auto& it : fetch_services(node).value_or(std::vector<wire::ServiceStatus>{})) {
+    if (it.name == name && it.state == names::ServiceState::running) return it;
+  }
+  return std::nullopt;
+}
+
 /// Only warns and lets the move proceed, because the service's on-goose hook might bring the link
 /// up.
 void warn_if_link_is_down(TargetNode node, const std::string& name, const std::string& to) {
@@ -184,7 +194,13 @@ Expected<int> run_handover(const ParsedCommand& call) {
   if (!before) return show(std::unexpected(before.error()));
   if (*name) await_readiness(*by_operator, **name, request.to);
   if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);
-  return hand_over(call.values, *by_operator, before->status, request, show);
+  const auto running = if_running(*by_operator, name->value_or(""));
+  const Clock::time_point end = Clock::now() + node->timeout;
+  auto done = hand_over(call.values, *by_operator, before->status, request, show);
+  if (!done || !running || !running->goose) return done;
+  const auto verified =
+      verify_moves(call.values, *by_operator, running->goose->id, {&*running, 1}, end);
+  return verified ? done : std::unexpected(verified.error());
 }
 
 }  // namespace duckduckgoose::cli

@@ -198,11 +198,13 @@ const std::vector<Command> everyday_table{
          "ID or an ID prefix of at least 4 digits.\n\n"
          "With --name, move that service to another machine; the goose does not change. The "
          "service is stopped first, and can move only to a spare (a machine that is waiting "
-         "for it).\n\n"
+         "for it). The command then waits until the service has run there for 1 s, and exits "
+         "with code 1 if it fails.\n\n"
          "With --elector, send the request to the external store of `run --elector` instead "
          "of a node. NODE is then the name of a machine, as shown by `status --elector`.",
-     .options = concat_options(
-         {std::array{Opt::to, Opt::because, Opt::name, Opt::elector}, client_options}),
+     .options =
+         concat_options({std::array{Opt::to, Opt::because, Opt::name, Opt::no_verify, Opt::elector},
+                         client_options}),
      .examples = {{"duckduckgoose handover", "Let the goose choose its successor"},
                   {"duckduckgoose handover --to localhost:4003 --because upgrade",
                    "Hand over to a specific node, and record the reason"},
@@ -222,12 +224,14 @@ const std::vector<Command> everyday_table{
          "NODE is a host, an address, a node ID or an ID prefix of at least 4 digits. The "
          "default is the contacted node.\n\n"
          "The node's machine also hands over its services and gets no new ones. The command "
-         "returns once they have moved, so you can run `duckduckgoose cordon && reboot`. A "
-         "service that is set up on no other machine stays, and the command reports this.\n\n"
-         "The exit code is 1 if a service cannot move, for example because its spare is not "
-         "ready or a member is unreachable. The node then stays cordoned. The exit code is 75 "
-         "if a service has not stopped within --timeout.",
-     .options = concat_options({client_options}),
+         "returns once they have run elsewhere for 1 s, so you can run `duckduckgoose cordon && "
+         "reboot`. A service that is set up on no other machine stays, and the command reports "
+         "this.\n\n"
+         "The exit code is 1 if a service fails on its new machine, or if it cannot move, for "
+         "example because its spare is not ready or a member is unreachable. The node then stays "
+         "cordoned. The exit code is 75 if a service has not stopped within --timeout, but 0 if it "
+         "is still starting by then.",
+     .options = concat_options({std::array{Opt::no_verify}, client_options}),
      .examples = {{"duckduckgoose cordon", "Cordon the local node"},
                   {"duckduckgoose cordon b", "Cordon the node on host b, from any machine"}},
      .timeout = change_timeout,

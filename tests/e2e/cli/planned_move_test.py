@@ -1,0 +1,80 @@
+"""Tests that `cordon` and `handover --name` report whether the service works after the move."""
+
+import json
+import subprocess
+
+from tests.support import harness
+from tests.support.runner_fixture import ServiceTest
+
+AMPLE = "--timeout", f"{harness.LIMIT:.0f}s"
+# For a command that must run out of time, but only after the lease has moved.
+BRIEF = "--timeout", f"{2 * harness.PROMISE_S}s"
+
+
+class PlannedMove(ServiceTest):
+    def begin(self, *words, **options):
+        """Runs the service on a, and starts a spare with these options on b."""
+        self.run_at(self.a.port)
+        self.until_state("running")
+        self.run_at(self.b.port, *words, **options)
+        self.until_machines("running", "waiting")
+
+    def hand_over(self, *words):
+        return self.c.command("handover", "--name", self.name, *words)
+
+    def test_cordon_fails_each_time_while_the_service_cannot_start_on_the_spare(self):
+        self.begin(cmd=["false"])
+        for words, warns in ((), True), (("--quiet",), False):
+            code, _, err = self.a.command("cordon", *BRIEF, *words)
+            self.assertEqual((code, "warning:" in err), (1, warns), err)
+            if warns:
+                self.assertRegex(err.splitlines()[-1], f"failed on {self.b.address}: its command "
+                                 f"failed.*`duckduckgoose uncordon {self.a.address}`")
+        self.assertEqual(self.a.command("cordon", "--no-verify")[0], 0)
+        self.assertEqual(self.entry()["goose"]["address"], self.b.address)
+
+    def test_failure_is_printed_immediately_and_a_later_start_still_counts(self):
+        self.begin(cmd=["sh", "-c", f"test -e {self.switch} && exec sleep 1000"])
+        with subprocess.Popen([harness.PROGRAM, "cordon", "--node", self.a.address, *AMPLE],
+                              env=harness.environment(), text=True, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE) as cordon:
+            self.assertIn(f"failed on {self.b.address}", cordon.stderr.readline())
+            self.switch.touch()
+            self.assertEqual(cordon.wait(harness.LIMIT), 0)
+
+    def test_handover_fails_if_the_service_comes_back_after_a_failure(self):
+        self.begin(cmd=["false"])
+        code, out, err = self.hand_over("--json", *AMPLE)
+        self.assertEqual(code, 1, err)
+        self.assertRegex(err, f"failed on {self.b.address}: .*has returned")
+        self.assertIn("detail", json.loads(out))
+        harness.until("only b has given up", lambda: [self.b.address] == [
+            it["address"] for it in self.entry()["machines"] if it.get("gave_up")])
+
+    def test_handover_returns_once_the_service_has_run_for_a_second(self):
+        self.begin()
+        for _ in range(2):  # The second time, b already has the service.
+            self.assertEqual(self.hand_over("--to", self.b.address, *AMPLE)[::2], (0, ""))
+            self.assertGreaterEqual(self.entry()["state_ms"], 1000)
+
+    def test_service_that_is_still_starting_gets_only_a_warning(self):
+        self.begin("--health", "false", "--start-timeout", "80s")
+        code, _, err = self.hand_over(*BRIEF)
+        self.assertEqual(code, 0, err)
+        self.assertIn(f"{self.name} is still starting", err)
+
+    def test_service_that_ends_by_itself_is_not_a_failure(self):
+        self.begin("--once", cmd=["sleep", "0.5"])
+        self.assertEqual(self.a.command("cordon", *AMPLE)[::2], (0, ""))
+
+    def test_service_that_was_not_running_before_is_not_followed(self):
+        self.run_at(self.a.port, "--health", "false", "--start-timeout", "80s")
+        self.run_at(self.b.port, "--health", "false", "--start-timeout", "80s")
+        self.until_machines("starting", "waiting")
+        self.assertEqual(self.hand_over()[::2], (0, ""))
+        self.until_machines("starting", "waiting")
+        self.assertEqual(self.c.command("cordon", self.entry()["goose"]["id"])[::2], (0, ""))
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,131 @@
+#include "cli/commands/moved_service.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// The service web is asked to leave n1, where it has the token 1.
+struct PlannedMove : testing::Test {
+  using State = names::ServiceState;
+
+  static wire::ServiceStatus on(std::uint64_t node, State state, std::uint64_t state_ms = 0) {
+    return {.name = "web",
+            .goose = wire::GooseStatus{.id = NodeId{node}, .address = "n" + std::to_string(node)},
+            .token = Token{2},
+            .state = state,
+            .state_ms = state_ms};
+  }
+  static wire::ServiceStatus original() {
+    auto status = on(1, State::running);
+    status.token = Token{1};
+    return status;
+  }
+  static wire::ServiceStatus crashing() {
+    auto status = on(2, State::failing, 5000);
+    status.why = "crash";
+    return status;
+  }
+  static wire::ServiceStatus given_up(wire::ServiceStatus status) {
+    status.machines = {{.id = NodeId{2}, .address = "n2", .why = "hook", .gave_up = true}};
+    return status;
+  }
+
+  /// Reports the status once, and returns the verdict so far.
+  std::string glimpse(const wire::ServiceStatus& status) {
+    move.update(now, status);
+    now += MovedService::report_lag;
+    return (move.is_settled() ? "settled" : "open") +
+           (move.failure().empty() ? "" : ": " + move.failure());
+  }
+  /// Like glimpse(), but the status lasts for as long as a report can lag.
+  std::string see(const wire::ServiceStatus& status) {
+    glimpse(status);
+    return glimpse(status);
+  }
+
+  MovedService move{original(), NodeId{1}};
+  Instant now;
+};
+
+TEST_F(PlannedMove, succeeds_once_the_service_has_run_elsewhere_for_a_second) {
+  EXPECT_EQ(see({.waiting = {{.id = NodeId{2}}}}), "open");
+  EXPECT_EQ(see(on(2, State::starting, 5000)), "open");
+  EXPECT_EQ(see(on(2, State::running, 999)), "open");
+  EXPECT_EQ(glimpse(on(2, State::running, 1000)), "settled");
+  EXPECT_EQ(see(crashing()), "settled");
+}
+
+TEST_F(PlannedMove, succeeds_on_a_second_spare_after_a_failure) {
+  EXPECT_EQ(see(crashing()), "open: web failed on n2: crash");
+  EXPECT_EQ(see({}), "open: web failed on n2: crash");
+  EXPECT_EQ(see(given_up(on(3, State::running, 10))), "open: web failed on n2: crash");
+  EXPECT_EQ(see(given_up(on(3, State::running, 1000))), "settled");
+}
+
+TEST_F(PlannedMove, succeeds_if_the_service_stays_ends_returns_or_cannot_be_judged) {
+  EXPECT_EQ(glimpse(original()), "settled");
+  for (const auto& it : {wire::ServiceStatus{}, on(1, State::running), on(2, State::unknown)}) {
+    move = {original(), NodeId{1}};
+    EXPECT_EQ(see(it), "settled");
+  }
+}
+
+TEST_F(PlannedMove, succeeds_if_the_service_is_disabled) {
+  see(crashing());
+  EXPECT_EQ(glimpse({.disabled = wire::DisabledStatus{}}), "settled");
+}
+
+TEST_F(PlannedMove, waits_for_the_reports_to_reach_a_new_goose) {
+  EXPECT_EQ(glimpse({}), "open");
+  EXPECT_EQ(glimpse(on(2, State::starting)), "open");
+  EXPECT_EQ(glimpse(on(2, State::unknown)), "open");
+}
+
+TEST_F(PlannedMove, fails_if_the_service_returns_after_a_failure_between_two_reports) {
+  EXPECT_EQ(glimpse(on(1, State::starting)), "open");
+  EXPECT_EQ(glimpse(given_up(on(1, State::running, 1000))), "settled: web failed on n2: hook");
+  EXPECT_TRUE(move.is_back());
+}
+
+TEST_F(PlannedMove, ignores_an_earlier_failure_unless_it_has_left_the_service_down) {
+  move = {given_up(original()), NodeId{1}};
+  EXPECT_EQ(see(given_up(on(3, State::starting))), "open");
+  const wire::ServiceStatus down{
+      .name = "web", .machines = {{.id = NodeId{2}, .address = "n2", .state = State::failed}}};
+  move = {down, NodeId{1}};
+  EXPECT_EQ(see(down), "open: web failed on n2");
+}
+
+TEST_F(PlannedMove, follows_a_service_that_had_already_left) {
+  move = {crashing(), NodeId{1}};
+  EXPECT_EQ(see(crashing()), "open: web failed on n2: crash");
+}
+
+TEST_F(PlannedMove, fails_if_the_new_machine_dies_within_the_first_second) {
+  auto status = on(2, State::running, 1100);
+  status.goose->heard_ms = 600;
+  EXPECT_EQ(see(status), "open");
+  status.state.reset();
+  status.free_in_ms = 900;
+  see(status);
+  EXPECT_EQ(see({}), "open: web failed on n2: the machine or its runner is not responding");
+}
+
+TEST_F(PlannedMove, fails_for_as_long_as_a_virtual_ip_is_unusable) {
+  auto status = on(2, State::running, 10);
+  status.vip_unusable = "no route";
+  EXPECT_EQ(see(status), "open");
+  status.state_ms = 1000;
+  EXPECT_EQ(see(status), "open: web failed on n2: no route");
+  status.vip_unusable.clear();
+  status.link_down = true;  // An older node reports only this.
+  EXPECT_EQ(see(status), "open: web failed on n2: the link for its virtual IP is down");
+  EXPECT_EQ(see(on(2, State::starting)), "open");
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli
