@@ -189,6 +189,10 @@ bool is_unconfigured(const VirtualAddress& /*address*/, const AddressCache& /*ca
   return World::the().addresses.unconfigured.contains(this_machine());
 }
 
+bool has_own_address(const VirtualAddress& address, const AddressCache& cache) {
+  return has_interface(address) && !is_unconfigured(address, cache);
+}
+
 Reachability reachability(const VirtualAddress& address, const AddressCache& cache) {
   return is_unconfigured(address, cache) && !address.prefix ? Reachability::no_network
                                                             : Reachability::network;

@@ -133,6 +133,27 @@ class OwnAddress(neighbours.AddressTest):
         namespaces.do("ip -n duck1 address add 10.9.0.1/24 dev side")
         harness.until("no link is down", lambda: not self.services_with_link_down())
 
+    def test_route_of_another_vip_does_not_count_as_an_address_that_was_lost(self) -> None:
+        web = self.run_service("web", "10.9.0.5/24@side,10.9.0.6@side")
+        self.assert_says(web, "starting the command")
+        harness.until("the runner has seen the route", lambda: self.unusable_vips() == [None])
+        self.assertEqual(self.host.command("disable", "web")[0], 0)
+        harness.until("the runner has seen that the route is gone",
+                      lambda: "no route" in self.remarks("notes") or "unreachable" in web.words())
+        self.assertNotIn("unreachable", web.words())
+
+    def unusable_vips(self) -> list[str | None]:
+        return [it.get("vip_unusable") for it in self.ask(self.host, "/names")["names"]
+                if it.get("state") == "running" and it["state_ms"] >= 1000]
+
+    def test_vip_is_unusable_without_a_route_or_a_link_but_not_outside_the_subnet(self) -> None:
+        self.run_service("web", "10.9.0.5@side")
+        harness.until("the VIP has no route", lambda: "no route" in str(self.unusable_vips()))
+        namespaces.do("ip -n duck1 address add 10.8.0.1/24 dev side")
+        harness.until("the VIP counts as usable", lambda: self.unusable_vips() == [None])
+        namespaces.do("ip link set side down")
+        harness.until("the link is down", lambda: "side is down" in str(self.unusable_vips()))
+
     def test_vips_return_after_the_interface_was_set_down_and_up(self) -> None:
         for address in "10.9.0.9/24 dev side", "fd09::9/64 dev side nodad":
             namespaces.do(f"ip address add {address}")

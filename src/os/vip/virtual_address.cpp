@@ -370,23 +370,38 @@ bool remove_address(const VirtualAddress& address, const AddressCache& cache) {
   return true;
 }
 
+namespace {
+
+std::vector<AddressHere> own_addresses(const VirtualAddress& address, const AddressCache& cache) {
+  const unsigned interface = if_nametoindex(address.interface.c_str());
+  std::vector<AddressHere> own;
+  for (const AddressHere& it : cache.list(address.family)) {
+    if (it.interface != interface || it.is_ours) continue;
+    if (!is_link_local({.family = address.family, .bytes = it.bytes})) own.push_back(it);
+  }
+  return own;
+}
+
+}  // namespace
+
+bool has_own_address(const VirtualAddress& address, const AddressCache& cache) {
+  return !own_addresses(address, cache).empty();
+}
+
 Reachability reachability(const VirtualAddress& address, const AddressCache& cache) {
   const auto flags = flags_of_interface(address);
   if (address.prefix || is_link_local(address) || !flags) return Reachability::network;
   if ((*flags & IFF_LOOPBACK) != 0) return Reachability::local_only;
   if (lacks_arp(address)) return Reachability::network;
-  const unsigned interface = if_nametoindex(address.interface.c_str());
-  bool has_other = false;
-  for (const AddressHere& it : cache.list(address.family)) {
-    const bool is_link_local_one = is_link_local({.family = address.family, .bytes = it.bytes});
-    if (it.interface != interface || it.is_ours || is_link_local_one) continue;
-    has_other = true;
+  const std::vector<AddressHere> own = own_addresses(address, cache);
+  for (const AddressHere& it : own) {
     if (network_address(it.bytes, it.prefix) == network_address(address.bytes, it.prefix)) {
       return Reachability::network;
     }
   }
-  if (on_link_interface(address) == interface) return Reachability::network;
-  return has_other ? Reachability::outside_subnet : Reachability::no_network;
+  if (on_link_interface(address) == if_nametoindex(address.interface.c_str()))
+    return Reachability::network;
+  return own.empty() ? Reachability::no_network : Reachability::outside_subnet;
 }
 
 }  // namespace duckduckgoose::os

@@ -75,6 +75,9 @@ class AddressCache {
 /// True if the interface has no address of either family except virtual IPs, not even a link-local
 /// one. False if the query fails.
 [[nodiscard]] bool is_unconfigured(const VirtualAddress& address, const AddressCache& cache);
+/// True if the interface has an address of the same family that is neither link-local nor a virtual
+/// IP.
+[[nodiscard]] bool has_own_address(const VirtualAddress& address, const AddressCache& cache);
 /// True if the interface has no address resolution, as with WireGuard and other tunnels. Whether
 /// the address is reachable then depends only on the other machines' routes.
 [[nodiscard]] bool lacks_arp(const VirtualAddress& address);

@@ -56,7 +56,7 @@ struct VipMonitor::KernelReport {
   std::string link_down{};
   std::vector<std::string> unreachable{};
   std::vector<os::VirtualAddress> without_network{};  ///< Those with Reachability::no_network.
-  std::vector<std::string> with_network{};  ///< All others whose interface exists, as text.
+  std::vector<std::string> with_network{};  ///< Those whose interface has its own address.
   std::atomic<bool> is_complete = false;
 
   void query(const std::vector<os::VirtualAddress>& addresses) {
@@ -73,7 +73,7 @@ struct VipMonitor::KernelReport {
       if (cache.has_failed(it.family)) continue;
       if (reachability == os::Reachability::no_network) {
         without_network.push_back(it);
-      } else if (os::has_interface(it)) {
+      } else if (os::has_own_address(it, cache)) {
         with_network.push_back(it.text);
       }
     }
