@@ -8,10 +8,15 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parent.parent))
+
+from tests.support.processes import never_resumed  # noqa: E402
 
 LIMIT_S = 60.0
 PAUSE_S = 0.0002  # between two questions, because these need the cores of the members
@@ -158,12 +163,14 @@ class Member:
     def signal(self, kind):
         """Sends the signal of `kind`. Returns when it was sent."""
         pids = self.pids(kind.whom)
-        begin = time.monotonic()
-        if kind.whom == "both":  # stopped first: neither may see the other die
-            for pid in reversed(pids):
+        # Both are stopped first: neither may see the other die.
+        stopped = pids if kind.whom == "both" else []
+        with never_resumed(*stopped):
+            begin = time.monotonic()
+            for pid in reversed(stopped):
                 kill(pid, signal.SIGSTOP)
-        for pid in pids:
-            kill(pid, kind.how)
+            for pid in pids:
+                kill(pid, kind.how)
         return begin
 
     def end(self):

@@ -138,10 +138,11 @@ class Node:
             return
         # Suspend the keeper first, so that it does not see its node die. Kill the node before the
         # keeper, because the keeper's death would resume a suspended node.
-        with contextlib.suppress(ProcessLookupError):
-            self.signal(signal.SIGSTOP)
-            os.kill(node, signal.SIGKILL)
-        self.process.kill()
+        with processes.never_resumed(self.process.pid):
+            with contextlib.suppress(ProcessLookupError):
+                self.signal(signal.SIGSTOP)
+                os.kill(node, signal.SIGKILL)
+            self.process.kill()
         self.process.wait()
         until(f"node process {node} has exited", lambda: not processes.exists(node))
 

@@ -133,14 +133,33 @@ def kill_all(find):
         time.sleep(PAUSE_S)
 
 
+@contextlib.contextmanager
+def never_resumed(*pids):
+    """Keeps the kernel from resuming a suspended keeper when its child dies, as a debugger does.
+
+    The signal comes from the keeper's O_ASYNC pipe once that has no writer, so this opens another.
+    """
+    with contextlib.ExitStack() as writers:
+        for pid in pids:
+            with contextlib.suppress(OSError):
+                for fd in os.listdir(f"/proc/{pid}/fd"):
+                    with contextlib.suppress(OSError):
+                        info = pathlib.Path(f"/proc/{pid}/fdinfo/{fd}").read_text().split()
+                        if int(info[info.index("flags:") + 1], 8) & os.O_ASYNC:
+                            writer = os.open(f"/proc/{pid}/fd/{fd}", os.O_WRONLY | os.O_NONBLOCK)
+                            writers.callback(os.close, writer)
+        yield
+
+
 def kill_at_once(pids):
     """Suspends all the processes before killing them, so that none sees another one die."""
     for pid in pids:
         send(pid, signal.SIGSTOP)
     while not all(map(stands_still, pids)):
         time.sleep(PAUSE_S)
-    for pid in pids:
-        kill(pid)
+    with never_resumed(*pids):
+        for pid in pids:
+            kill(pid)
 
 
 def threads(pid):

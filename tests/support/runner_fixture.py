@@ -29,9 +29,10 @@ class Runner(harness.Node):
         # Suspend the keeper first, so that it does not see its child die.
         with contextlib.suppress(ProcessLookupError):
             self.signal(signal.SIGSTOP)
-        for pid in (child, self.process.pid):
-            if pid is not None:
-                kill(pid)
+        with processes.never_resumed(self.process.pid):
+            for pid in (child, self.process.pid):
+                if pid is not None:
+                    kill(pid)
         self.process.wait()
 
     def crash(self):
@@ -40,8 +41,9 @@ class Runner(harness.Node):
             return
         # A suspended keeper cannot start anything, but still adopts orphans.
         self.signal(signal.SIGSTOP)
-        processes.kill_all(lambda: filter(alive, processes.descendants(self.process.pid)))
-        self.kill()
+        with processes.never_resumed(self.process.pid):
+            processes.kill_all(lambda: filter(alive, processes.descendants(self.process.pid)))
+            self.kill()
 
 
 class RunnersTest(RunTest):

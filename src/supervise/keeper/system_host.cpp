@@ -1,6 +1,8 @@
 #include "supervise/keeper/system_host.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
@@ -204,6 +206,37 @@ class SystemHost final : public Host {
   bool has_dead_child_ = false;
 };
 
+/// A pipe through which the kernel sends SIGCONT to the keeper when the node dies. Otherwise a
+/// suspended keeper would leave the command running while another machine takes over.
+class ResumePipe {
+ public:
+  /// Call this in the keeper, before the fork. Returns false and sets errno on failure.
+  [[nodiscard]] bool open() {
+    std::array<int, 2> ends{};
+    if (pipe2(ends.data(), O_CLOEXEC) != 0) return false;
+    reader_ = Descriptor{ends[0]};
+    writer_ = Descriptor{ends[1]};
+    // A sandbox that refuses these calls loses only this protection.
+    if (fcntl(ends[0], F_SETOWN, getpid()) == 0 && fcntl(ends[0], F_SETSIG, SIGCONT) == 0)
+      fcntl(ends[0], F_SETFL, O_ASYNC);
+    return true;
+  }
+  void use_in_keeper() { writer_.close(); }
+  /// The signal comes when the last writer is gone, so the node's side processes must not keep one.
+  void use_in_node() {
+    static int writer = -1;
+    reader_.close();
+    writer = writer_.release();
+    pthread_atfork(nullptr, nullptr, [] {
+      if (writer >= 0) close(std::exchange(writer, -1));
+    });
+  }
+
+ private:
+  Descriptor reader_;
+  Descriptor writer_;
+};
+
 int refused(Log& log, const char* call) {
   log.error("keeper", os::last_error(call));
   return exit_code::system;
@@ -232,6 +265,8 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
   Descriptor signal_fd{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
   Descriptor clock{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)};
   if (!signal_fd.is_open() || !clock.is_open()) return refused(log, "signalfd or timerfd_create");
+  ResumePipe resume_pipe;
+  if (!resume_pipe.open()) return refused(log, "pipe");
 
   if (workload) os::adopt_orphans();
   const pid_t node = fork();
@@ -240,6 +275,7 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
     keeper_end.close();
     signal_fd.close();
     clock.close();
+    resume_pipe.use_in_node();
     pthread_sigmask(SIG_SETMASK, &before, nullptr);
     setpgid(0, 0);             // so that Ctrl-C reaches only the keeper
     signal(SIGTTOU, SIG_IGN);  // with `stty tostop`, its first log line would stop it
@@ -252,6 +288,7 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
     std::exit(exit_code);  // NOLINT(concurrency-mt-unsafe): there is one thread
   }
   node_end.close();
+  resume_pipe.use_in_keeper();
   static_cast<void>(os::lock_memory(false));  // the node reports it if this fails
   signal(SIGTSTP, SIG_IGN);                   // a stopped keeper is as bad as none
   SystemHost system{

@@ -150,6 +150,21 @@ class Death(RunTest):
         harness.until("all of the workload's processes are dead", lambda: not any(map(alive, mine)))
         self.until_one_goose(rest)
 
+    def test_suspended_keeper_resumes_and_kills_the_command_when_its_node_dies(self):
+        """A side process that outlives the node must not delay the keeper."""
+        first = self.run_one("--contain", "sweep", "--on-change", "true")
+        pids, node = self.started(), first.pid()
+        side = harness.until("the side process has started", lambda: (
+            processes.child_named(node, "ddg-on-change")
+            or processes.child_named(first.process.pid, "ddg-on-change")))
+        self.addCleanup(processes.kill, side)
+        for pid in side, first.process.pid:
+            os.kill(pid, signal.SIGSTOP)
+            harness.until(f"process {pid} is suspended", lambda: processes.stands_still(pid))
+        os.kill(node, signal.SIGKILL)
+        self.assertEqual(first.wait(), 128 + signal.SIGKILL)
+        self.assert_dead(*pids)
+
     def test_late_kill_is_logged_when_a_frozen_node_and_keeper_resume(self):
         first, *rest = self.cluster_of_three("--contain", "sweep")
         pids = *self.started(), first.pid(), first.process.pid

@@ -362,6 +362,7 @@ class Leftovers(RunTest):
         _, daemon = self.started()
         self.addCleanup(kill, daemon)
         keeper, its_node = node.process, node.pid()
+        self.enterContext(processes.never_resumed(keeper.pid))
         keeper.send_signal(signal.SIGSTOP)
         self.addCleanup(keeper.kill)
         os.kill(its_node, signal.SIGKILL)

@@ -188,6 +188,7 @@ class Interruptions(JobTest):
         self.addCleanup(self.until_voters, self.machines, 3)
         self.addCleanup(self.a.start)
         self.a.kill()  # Rule out cleanup by the node: when packaged, it cannot see job processes.
+        self.enterContext(processes.never_resumed(first.process.pid))
         first.signal(signal.SIGSTOP)
         for it in first.pid(), first.process.pid:
             os.kill(it, signal.SIGKILL)

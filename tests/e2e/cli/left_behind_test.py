@@ -43,6 +43,7 @@ class LeftBehindTest(RunnersTest):
 
     def test_leftovers_are_killed_even_if_the_keeper_is_frozen(self):
         nodes, runner, (command, daemon) = self.begin()
+        self.enterContext(processes.never_resumed(runner.process.pid))
         runner.signal(signal.SIGSTOP)
         kill(runner.pid())
         killed = time.monotonic()
