@@ -34,6 +34,7 @@ struct ParsedCommand {
   /// The `argv` of main(). os::set_title() overwrites that memory to change the name that ps(1)
   /// shows for a child process.
   std::span<char* const> main_args{};
+  bool has_dashes = false;  ///< The command line has `--`, even if no words follow it.
 };
 
 /// An example in a command's help.

@@ -26,6 +26,8 @@ struct MachineAccess {
   std::function<Expected<ServiceFile>(const std::string& service)> read_service_file;
   /// The contents of every file in names.d, by service name.
   std::function<std::map<std::string, std::string>()> service_files;
+  /// True if names.d has an entry for the service, even if it is only a dangling link.
+  std::function<bool(const std::string& service)> has_service_entry;
   /// True if the service's runner is enabled, running or failed.
   std::function<bool(const std::string& service)> has_runner;
   /// One item per unit. None: systemd is not responding.

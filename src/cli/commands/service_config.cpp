@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <span>
 #include <string_view>
 
@@ -84,12 +85,13 @@ config::UppercasePolicy capitals_for(const ParsedCommand& call, const std::strin
 }
 
 /// A runner beside an application runs no command, and its container has no service file. Without
-/// one of these options, a missing file is more likely to be a mistake.
+/// one of these options, a missing file is more likely to be a mistake. So are `-- $UNSET` and a
+/// dangling link, with which the runner would hold the service and run nothing.
 bool is_sidecar(const ParsedCommand& call, const ServiceConfig& config,
                 const config::MachineAccess& machine) {
   const bool serves_holds = config.elector && call.values.find(Opt::probe_port);
-  return (serves_holds || call.values.has_flag(Opt::health)) &&
-         !machine.service_files().contains(config.name);
+  return (serves_holds || call.values.has_flag(Opt::health)) && !call.has_dashes &&
+         !machine.has_service_entry(config.name);
 }
 
 bool is_local_url(const std::string& check) {
@@ -203,6 +205,12 @@ config::MachineAccess local_machine() {
           .read_service_file =
               [](const std::string& name) { return config::read_service_file_for(name); },
           .service_files = config::service_file_texts,
+          .has_service_entry =
+              [](const std::string& name) {
+                std::error_code error;
+                return exists(
+                    symlink_status(std::filesystem::path{config::names_directory} / name, error));
+              },
           .has_runner =
               [](const std::string& name) {
                 return systemd::has_runner(name, systemd::startup_timeout_seconds);

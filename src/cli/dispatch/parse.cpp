@@ -310,7 +310,8 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& args,
     return call;
   }
   if (command->takes_program) {
-    if (dashes != args.end()) call.program.assign(std::next(dashes), args.end());
+    call.has_dashes = dashes != args.end();
+    if (call.has_dashes) call.program.assign(std::next(dashes), args.end());
     const bool may_be_in_file = command->name == "run" &&
                                 (call.values.has_flag(Opt::name) || call.values.find(Opt::elector));
     if (call.program.empty() && !may_be_in_file) {

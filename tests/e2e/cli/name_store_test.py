@@ -53,6 +53,11 @@ class NameStoreTest(RunTest):
         self.assertEqual(done[0], code, done)
         self.assertIn(sentence, done[1] + done[2])
 
+    def test_runner_whose_service_file_is_a_dangling_link_is_not_a_sidecar(self):
+        FILE.symlink_to(pathlib.Path(self.folder, "missing"))
+        self.assert_ends(self.run_name("--health", "true"), harness.CONFIGURATION,
+                         "no command to run")
+
     def test_only_the_store_script_gets_the_service_files_variables(self):
         tell = 'echo "{} has <$password$STORE>" >>' + str(self.book)
         FILE.write_text(f"{self.lines_of_store}CMD={tell.format('command')}; exec sleep 1000\n"

@@ -130,6 +130,12 @@ class ProbesTest(RunTest):
                                          "--data", self.folder),
                             harness.CONFIGURATION, "no command to run")
 
+    def test_runner_with_an_empty_command_is_not_a_sidecar(self):
+        for option in ("--probe-port", harness.free_port()), ("--health", "true"):
+            self.assert_refused(harness.call("run", "--elector", self.store.elector, "--name",
+                                             "mail", "--data", self.folder, *option, "--"),
+                                harness.CONFIGURATION, "no command to run")
+
     def test_probe_port_does_not_expose_the_node_api(self):
         runner = self.runner()
         until_probe(runner, "/status", 404, "/readyz")
