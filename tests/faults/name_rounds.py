@@ -136,7 +136,7 @@ class Hosts:
 
     def name_handed_over(self) -> None:
         service, node = self._chance.choice(self._services), self._chance.choice(self._nodes)
-        harness.call("handover", "--name", service.name, "--node", node.address)
+        harness.call("handover", "--name", service.name, "--no-verify", "--node", node.address)
 
     def goose_handed_over(self) -> None:
         harness.call("handover", "--node", self._node().address)

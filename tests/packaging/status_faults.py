@@ -146,7 +146,7 @@ class Faults:
 
     def nginx_broken_on_a_spare(self):
         spare = self._spare()
-        spare.call(f"{BREAK_NGINX}; duckduckgoose handover --name web --to {spare.name}")
+        spare.call(f"{BREAK_NGINX}; duckduckgoose handover --name web --no-verify {spare.name}")
         self._last()
         yield f"{spare.name}:4001 cannot run web"
         spare.call(MEND_NGINX)

@@ -44,7 +44,7 @@ class Faults:
         self._chance.choice(ways)(victim, service)
 
     def handover(self, victim, service):
-        victim.call(f"duckduckgoose handover --name {service.name}")
+        victim.call(f"duckduckgoose handover --name {service.name} --no-verify")
 
     def runner_killed(self, victim, service):
         victim.call(f"pkill --signal KILL --full 'ddg-runner run --name {service.name}'")
