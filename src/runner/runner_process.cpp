@@ -447,6 +447,7 @@ void RunnerProcess::report_state() {
   if (std::exchange(grace_warning_, warning) != warning && !warning.empty())
     log_.warn("setting", warning);
   names::Report report = report_of(facts());
+  failed_start_.amend(report, net::Loop::now(), driver_->supervisor().stand_aside().demotion());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
   lease_source_->report(report);
   run_change_hook();

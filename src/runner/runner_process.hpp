@@ -15,6 +15,7 @@
 #include "net/loop.hpp"
 #include "runner/active_socket.hpp"
 #include "runner/change_notifier.hpp"
+#include "runner/failed_start.hpp"
 #include "runner/library_channel.hpp"
 #include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
@@ -97,6 +98,7 @@ class RunnerProcess {
   std::optional<ProbeServer> probes_;                  ///< Set if the runner has --probe-port.
   std::optional<ScheduledJob> job_;                    ///< Set for `only --job`.
   ChangeNotifier notifier_;
+  FailedStart failed_start_;
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string grace_warning_;   ///< The last result of grace_warning().
   bool is_stopping_ = false;    ///< stop() was called.
