@@ -27,9 +27,15 @@ std::vector<StateChange> StateChangeFilter::step(Instant now, const StateFacts& 
   if (const auto start = std::exchange(pending_cause_, std::nullopt)) enter("running", *start);
   if (names::is_active(facts.state) ||
       (facts.might_be_running && (state_ == "running" || state_ == "failed"))) {
-    if (!facts.stop_cause.empty()) stop_cause_ = facts.stop_cause;
+    // Once another machine has accepted a failed service, the rest of the stop looks like a
+    // handover.
+    const bool keeps_cause = state_ == "failed" && !stop_cause_.empty();
+    if (!facts.stop_cause.empty() && !keeps_cause) stop_cause_ = facts.stop_cause;
     if (!facts.failure.empty()) enter("failed", facts.failure);
-    if (runs) enter("running", "the service has recovered");
+    if (runs) {
+      enter("running", now < facts.stable_at ? "the service has started after a failure"
+                                             : "the service has recovered");
+    }
     return changes;
   }
   std::string stop = std::exchange(stop_cause_, {});

@@ -60,5 +60,25 @@ TEST(ChangeHook, is_only_reminded_of_a_broken_service_and_then_hears_of_its_repa
   EXPECT_EQ(it.notifications[(active + 1) % 3].back(), "ready");
 }
 
+TEST(ChangeHook, does_not_hear_of_a_handover_if_a_failed_service_moves_to_a_late_spare) {
+  for (const bool has_store : {false, true}) {
+    CheckedService it{{.machines = 1, .has_store = has_store}};
+    it.run_with_broken({0}, 33s);
+    it.start_runner(1, {.has_store = has_store});
+    ASSERT_TRUE(it.moves_within(1min));
+    EXPECT_THAT(it.causes[0], ::testing::HasSubstr("the service has failed on this machine"));
+    EXPECT_FALSE(it.causes[0].contains("handed over")) << it.causes[0];
+  }
+}
+
+TEST(ChangeHook, does_not_hear_of_a_recovery_in_a_crash_loop) {
+  CheckedService it{{}};
+  it.command = {.runs_for = 500ms, .exit_code = 1};
+  it.cluster.world.programs.signal(it.command_pid, SIGKILL);
+  it.cluster.run_for(15s);
+  EXPECT_THAT(it.causes[0], ::testing::HasSubstr("the service has started after a failure"));
+  EXPECT_THAT(it.causes[0], ::testing::Not(::testing::ContainsRegex("recovered|handed over")));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::runner::testing

@@ -54,6 +54,7 @@ struct CheckedService {
     settings.ready = ReadySettings{"check", open_ready_channel(machine), 2s, 2s};
     settings.on_change = [this, machine](const std::vector<std::string>& variables) {
       notifications[machine].push_back(variables.at(1).substr(variables.at(1).find('=') + 1));
+      causes[machine] += variables.at(2) + "\n";
       return true;
     };
     if (options.has_store) {
@@ -109,6 +110,7 @@ struct CheckedService {
   pid_t command_pid = 0;
   Machines starts;  ///< The machine of each start of the command, except for the first.
   std::map<std::size_t, States> notifications;  ///< Each machine's values of DUCK_STATE.
+  std::map<std::size_t, std::string> causes;    ///< Each machine's DUCK_CAUSE, one line per call.
   std::string log;                              ///< What all runners have logged.
   std::vector<sim::SimCluster::Runner*> runners;
   /// The runners close their connections to the store, so it has to outlive the cluster.
