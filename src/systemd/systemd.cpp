@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <csignal>
 #include <cstddef>
 #include <cstdio>
 #include <cstdlib>
@@ -16,6 +17,7 @@
 #include "config/console.hpp"
 #include "config/environment.hpp"
 #include "config/text.hpp"
+#include "os/exit_code.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 
@@ -64,7 +66,10 @@ SystemctlResult systemctl(const std::string& args, int seconds) {
   const bool is_whole = std::feof(pipe) != 0;
   const int status = pclose(pipe);
   reply.is_ok = is_whole && status == 0;
-  reply.has_timed_out = WIFSIGNALED(status);  // timeout(1) kills its whole process group
+  const int signal =
+      WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - exit_code::signalled;
+  reply.has_timed_out = signal == SIGKILL;  // timeout(1) kills its whole process group
+  reply.was_interrupted = signal == SIGTERM;
   return reply;
 }
 
@@ -170,6 +175,10 @@ bool queue_job(const std::string& job, const std::string& unit) {
   const SystemctlResult reply =
       systemctl(job + " --no-block " + config::shell_quote(unit) + " 2>&1");
   if (reply.is_ok) return true;
+  if (reply.was_interrupted) {
+    config::print_error(fmt::format("`systemctl {} {}` was interrupted by SIGTERM", job, unit));
+    return false;
+  }
   const std::string why = reply.has_timed_out ? "systemd is not responding"
                                               : reply.output.substr(0, reply.output.find('\n'));
   config::print_error(fmt::format("`systemctl {} {}` failed: {}", job, unit, why));

@@ -31,9 +31,10 @@ inline constexpr int startup_timeout_seconds = 60;
 
 /// The result of one run of systemctl.
 struct SystemctlResult {
-  bool is_ok = false;          ///< systemctl exited with 0, and `output` is complete.
-  bool has_timed_out = false;  ///< systemctl timed out and was killed.
-  std::string output;          ///< Its stdout.
+  bool is_ok = false;            ///< systemctl exited with 0, and `output` is complete.
+  bool has_timed_out = false;    ///< systemctl timed out and was killed.
+  bool was_interrupted = false;  ///< systemctl got the SIGTERM that stops the service.
+  std::string output;            ///< Its stdout.
 };
 /// Runs systemctl for at most `seconds`. A shell parses `args`, so the caller must quote them.
 /// More than 16 MiB of output is treated as a failure.

@@ -59,6 +59,14 @@ class WithGroup(unit_test.WithScript):
 
 
 class Follow(WithGroup):
+    def test_does_not_blame_systemd_if_sigterm_interrupts_the_start(self) -> None:
+        # Like the keeper, this signals `unit follow`, timeout(1) and systemctl.
+        self.on("start", "read -r _ _ _ follow _ </proc/$PPID/stat; kill $follow $PPID $$")
+        follow = self.start("follow")
+        follow.wait()
+        self.assertIn("`systemctl start stack.service` was interrupted", follow.words())
+        self.assertNotIn("is not responding", follow.words())
+
     def test_starts_the_units_in_order_and_stops_them_in_reverse(self) -> None:
         self.units_are("activating", "inactive")
         follow = self.start("follow")
