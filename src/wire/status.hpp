@@ -166,6 +166,8 @@ struct Diagnostics {
   std::optional<std::uint64_t> promotable_observers{};
   /// The observers whose votes the cluster needs, but that respond too slowly to be promoted.
   std::vector<RoundTrip> slow_observers{};
+  /// How long the current write of the history has taken so far. None: there is no such write.
+  std::optional<std::uint64_t> pending_write_ms{};
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

@@ -60,6 +60,7 @@ struct BackgroundFile::Shared {
   std::condition_variable is_done;
   std::optional<std::string> due;  ///< The next text to write.
   bool has_thread = false;
+  std::optional<Instant> writing_since;
   std::error_code write_error;
   RecentWrites recent_writes;
 
@@ -68,9 +69,11 @@ struct BackgroundFile::Shared {
   void write_what_is_due() {
     std::unique_lock lock{mutex};
     while (const auto text = std::exchange(due, std::nullopt)) {
+      writing_since = net::Loop::now();
       lock.unlock();
       const auto done = replace_file(parent, name, *text, durability);
       lock.lock();
+      writing_since.reset();
       write_error = done ? std::error_code{} : done.error();
       if (done) recent_writes.add(done->began, done->ended);
     }
@@ -127,6 +130,12 @@ void BackgroundFile::write(std::string text) {
 bool BackgroundFile::is_writing() const {
   const std::scoped_lock lock{shared_->mutex};
   return shared_->has_thread;
+}
+
+std::optional<Duration> BackgroundFile::pending_write() const {
+  const std::scoped_lock lock{shared_->mutex};
+  if (!shared_->writing_since) return std::nullopt;
+  return net::Loop::now() - *shared_->writing_since;
 }
 
 std::error_code BackgroundFile::write_error() const {

@@ -38,6 +38,8 @@ class BackgroundFile {
   /// written.
   void write(std::string text);
   [[nodiscard]] bool is_writing() const;
+  /// How long the write in progress has taken so far. None: there is no such write.
+  [[nodiscard]] std::optional<Duration> pending_write() const;
 
   /// The error from the last write. Empty: it succeeded, or is still in progress.
   [[nodiscard]] std::error_code write_error() const;

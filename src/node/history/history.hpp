@@ -74,6 +74,7 @@ class History {
   /// The error from the last write. Empty: it succeeded, or is still in progress.
   [[nodiscard]] std::error_code write_error() const { return file_.write_error(); }
   [[nodiscard]] RecentWrites recent_writes() const { return file_.recent_writes(); }
+  [[nodiscard]] std::optional<Duration> pending_write() const { return file_.pending_write(); }
 
   /// Writes any unsaved changes immediately. Call this when the node shuts down.
   void finish();

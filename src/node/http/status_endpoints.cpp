@@ -76,6 +76,8 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   }
   figures.foreign_names = inputs.local.units().foreign();
   figures.lapses = inputs.local.lapses().recent();
+  if (const auto took = inputs.context.history.pending_write())
+    figures.pending_write_ms = ms_of(*took);
   figures.disk_full = os::is_disk_full(inputs.context.directory.path());
   for (const auto& [name, runner] : inputs.local.local_runners()) {
     figures.runners.push_back(runner.at(net::Loop::now()));

@@ -1,8 +1,10 @@
 """Slow writes of the state file. The goose stays the goose if a write finishes within its lease."""
 
 import itertools
+import json
 import pathlib
 import subprocess
+import urllib.request
 
 from tests.support import harness
 from tests.support.processes import alive, kill
@@ -65,6 +67,20 @@ class SlowDisk(harness.ClusterTest):
             goose.command("set", "replace-after", f"{next(values)}s")  # All nodes save it.
             return f"{slow.address} has a slow disk" in goose.command("status", "--all")[1]
         harness.until("`status --all` reports the slow disk", is_found)
+
+    def test_pending_write_is_reported_until_it_ends(self):
+        def pending_ms():
+            with urllib.request.urlopen(f"http://{node.address}/status?figures") as answer:
+                return json.load(answer)["figures"].get("pending_write_ms", 0)
+        slowness = pathlib.Path(self.folder, "slowness")
+        slowness.write_text("0")
+        node = self.first(**PRELOAD, SLOW_SAVE=slowness)
+        slowness.write_text("8000")
+        # If the node has already written its history, the next write is a minute away.
+        harness.until("a write has been pending for 1 s", lambda: pending_ms() > 1000,
+                      60 + harness.LIMIT)
+        slowness.write_text("0")
+        harness.until("no write is pending", lambda: pending_ms() == 0)
 
 
 class SlowSaveOfRun(RunTest):

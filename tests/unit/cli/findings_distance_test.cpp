@@ -62,6 +62,14 @@ TEST(SlowMachine, is_judged_by_the_recent_past) {
   EXPECT_THAT(commands_in(results), testing::IsEmpty());
 }
 
+TEST(SlowMachine, is_reported_once_a_write_has_been_pending_for_a_minute) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].diagnostics.pending_write_ms = 59'999;
+  EXPECT_THAT(diagnose(results), testing::IsEmpty());
+  results.nodes[2].diagnostics.pending_write_ms = 60'000;
+  EXPECT_THAT(diagnose(results), ElementsAre(testing::Field(&wire::Finding::code, "slow_disk")));
+}
+
 TEST(ShortLease, gets_no_election_timeout_that_the_cluster_would_refuse) {
   ProbeResults results = test::three_nodes();
   results.services = {{.name = "mail"}};
