@@ -29,7 +29,7 @@ BOOST_DESCRIBE_STRUCT(Diagnostics, (),
                       (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
                        disk_full, delays, disabled, foreign_node, lapses, lacks_address,
                        seen_directly, recent_writes, recent_timers, promotable_observers,
-                       slow_observers, pending_write_ms))
+                       slow_observers, pending_write_ms, keeper_hung))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
@@ -68,6 +68,8 @@ template <>
 inline constexpr bool omit_if_default<&Diagnostics::foreign_names> = true;
 template <>
 inline constexpr bool omit_if_default<&Diagnostics::disk_full> = true;
+template <>
+inline constexpr bool omit_if_default<&Diagnostics::keeper_hung> = true;
 template <>
 inline constexpr bool omit_if_default<&Diagnostics::delays> = true;
 

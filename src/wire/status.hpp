@@ -168,6 +168,7 @@ struct Diagnostics {
   std::vector<RoundTrip> slow_observers{};
   /// How long the current write of the history has taken so far. None: there is no such write.
   std::optional<std::uint64_t> pending_write_ms{};
+  bool keeper_hung = false;  ///< The node has a workload, and its keeper has been silent for 10 s.
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

@@ -371,6 +371,14 @@ void find_disagreements(const Evidence& it, Findings& found) {
 
 void find_unhealthy(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
+    if (member->diagnostics.keeper_hung) {
+      found.blame(*member, "unhealthy",
+                  "cannot run its workload because its keeper (watchdog process) is not "
+                  "responding; restart the node",
+                  manual_node_port(it, member->address)
+                      ? Remedy{}
+                      : on_its_machine(it, member->address, "", "systemctl restart duckduckgoose"));
+    }
     if (member->status->healthy || found.is_blamed(member->id)) continue;
     const std::string why = wire::cause_parts_of(*member->status).own;
     found.blame(*member, "unhealthy", "is unhealthy" + (why.empty() ? "" : ": " + why),

@@ -102,6 +102,7 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
     }
   }
   if (const auto& workload = inputs.context.settings.workload) {
+    figures.keeper_hung = inputs.context.keeper.is_hung(net::Loop::now());
     for (const std::string& it : workload->notes()) figures.notes.push_back({std::nullopt, it});
   } else if (old_kernel) {
     figures.notes.push_back({std::nullopt, *old_kernel});

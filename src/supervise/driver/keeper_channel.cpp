@@ -29,6 +29,10 @@ KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedL
               }});
 }
 
+bool KeeperChannel::is_hung(Instant now) const {
+  return is_silent() && now - heard_at_ >= keeper::follower_hang_timeout;
+}
+
 bool KeeperChannel::send(const keeper::FromNode& message) {
   return socket_ && socket_->send(keeper::encode(message));
 }
@@ -106,6 +110,7 @@ void KeeperChannel::send_status(const std::string& message) {
 void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
   const std::uint64_t heard = liveness_->keeper_ticks;
   if (std::exchange(last_ticks_, heard) != heard) {
+    heard_at_ = now;
     // The keeper is not sampled while it is expected to sleep. That time must not count, because
     // the keeper might have been waiting for a CPU instead.
     const bool sleeps_long = beat.is_runner && beat.lease_end;

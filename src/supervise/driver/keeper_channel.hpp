@@ -42,6 +42,9 @@ class KeeperChannel {
 
   /// True if there is a keeper, but it is not responding.
   [[nodiscard]] bool is_silent() const { return socket_ && is_silent_; }
+  /// True if the keeper has been silent for keeper::follower_hang_timeout. On the goose, a much
+  /// shorter stall is enough for is_silent().
+  [[nodiscard]] bool is_hung(Instant now) const;
 
   /// Sends the keeper the current promise (election timeout) and lease expiry time. After the first
   /// call, a timer sends regular signs of life.
@@ -96,6 +99,7 @@ class KeeperChannel {
   std::optional<os::ProcessInspector> inspector_;  ///< Samples the keeper's process.
   /// The last value read from the keeper's liveness counter (os::Liveness::keeper_ticks).
   std::uint64_t last_ticks_ = 0;
+  Instant heard_at_;  ///< When this process last saw that counter change.
   /// Measures the keeper's silence since `last_ticks_` last changed.
   std::optional<keeper::Silence> silence_;
   Instant sleeps_until_;      ///< A runner's keeper is not expected to wake up before this time.

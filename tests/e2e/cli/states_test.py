@@ -381,6 +381,23 @@ class IgnoredVariables(StatesTest):
         self.assertEqual(self.warnings_of(self.run_at(self.a.port, "--kill-mode", "mixed")), [])
 
 
+class FrozenKeeper(harness.ClusterTest):
+    def test_is_a_finding_only_on_a_node_with_a_workload(self):
+        def blamed():
+            return [it["nodes"] for it in goose.survey()["findings"] if "its keeper" in it["what"]]
+        goose = self.first(DUCK_ON_GOOSE="true")
+        spare, idle = self.joined(goose, DUCK_ON_GOOSE="true"), self.joined(goose)
+        self.until_voters([goose, spare, idle], 3)
+        for node in idle, spare:
+            node.process.send_signal(signal.SIGSTOP)
+            self.addCleanup(node.process.send_signal, signal.SIGCONT)
+        harness.until("the node without a workload has noticed that its keeper is silent",
+                      lambda: (idle.status() or {}).get("guarded") is False)
+        harness.until("only the spare is reported", lambda: blamed() == [[spare.address]])
+        spare.process.send_signal(signal.SIGCONT)
+        harness.until("no keeper is reported", lambda: not blamed())
+
+
 class Disk(harness.ClusterTest):
     def test_full_disk_is_reported_by_status_all(self):
         node = self.node()
