@@ -29,13 +29,16 @@ inline constexpr std::string_view wants_directory = "/etc/systemd/system/multi-u
   return all;
 }
 
-/// True if `systemctl enable` or `add-wants` has set up the service's runner to start at boot.
-[[nodiscard]] inline bool is_runner_enabled(std::string_view name) {
-  const std::string unit = "duckduckgoose@" + std::string{name} + ".service";
+/// True if `systemctl enable` or `add-wants` has set up the unit to start at boot.
+[[nodiscard]] inline bool is_unit_enabled(const std::string& unit) {
   return std::ranges::any_of(wants_directories(), [&unit](const std::filesystem::path& directory) {
     struct stat ignored{};
     return lstat((directory / unit).c_str(), &ignored) == 0;
   });
+}
+
+[[nodiscard]] inline bool is_runner_enabled(std::string_view name) {
+  return is_unit_enabled("duckduckgoose@" + std::string{name} + ".service");
 }
 
 /// The warning for a runner that systemd started but whose unit is not enabled.

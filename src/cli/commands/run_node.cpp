@@ -205,6 +205,10 @@ Expected<int> run_node(const ParsedCommand& call) {
     return is_readable ? systemd::configured_port(name, usual) : std::nullopt;
   };
   settings->read_takeover_delay = systemd::configured_takeover_delay;
+  settings->is_packaged = call.values.environment()
+                              .find("RUNTIME_DIRECTORY")
+                              .value_or("")
+                              .contains("/run/duckduckgoose.owner");
   // Otherwise a broken log pipe or reaching the file size limit would kill the node. With SIGXFSZ
   // ignored, the save fails instead.
   std::signal(SIGPIPE, SIG_IGN);

@@ -80,6 +80,7 @@ struct Settings {
   std::function<std::optional<std::uint16_t>(const std::string& name)> read_runner_port;
   /// Returns the takeover delay from a service file. None: it cannot be determined from the file.
   std::function<std::optional<Duration>(const std::string& name)> read_takeover_delay;
+  bool is_packaged = false;    ///< True if the node was started by duckduckgoose.service.
   bool leave_on_stop = false;  ///< True if the node leaves its cluster when it stops.
   /// The path of the secret file, which is reloaded whenever it changes. None: there is no secret.
   std::optional<std::string> secret_file;

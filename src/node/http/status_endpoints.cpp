@@ -112,6 +112,9 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
                              "DUCK_WITNESS is ignored because it was set after the node's first "
                              "start; see the node's log for the fix"});
   }
+  if (std::string note = inputs.local.units().warning_for_node(); !note.empty()) {
+    figures.notes.push_back({std::nullopt, std::move(note)});
+  }
   for (const std::string& it : inputs.work.notes()) figures.notes.push_back({std::nullopt, it});
   return figures;
 }

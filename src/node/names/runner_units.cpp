@@ -84,6 +84,19 @@ std::string RunnerUnits::warning_for(const std::string& name) const {
   return runs_here ? os::not_enabled_warning(name) : "";
 }
 
+std::string RunnerUnits::warning_for_node() const {
+  if (!context_.settings.is_packaged || os::is_unit_enabled("duckduckgoose.service")) return {};
+  for (const std::filesystem::path& directory : os::wants_directories()) {
+    for (const std::string& name : services_in(directory.native(), "duckduckgoose@", ".service")) {
+      // A runner's unit starts the node, unless the service uses an external store.
+      const auto record = wire::read_unit_record(name);
+      if (!record || record->port) return {};
+    }
+  }
+  return "duckduckgoose.service is not enabled, so the node might not start after a reboot; run "
+         "`systemctl enable duckduckgoose`";
+}
+
 void RunnerUnits::poll() {
   using enum names::ServiceState;
   const Instant now = polled_at_ = net::Loop::now();

@@ -39,6 +39,9 @@ class RunnerUnits {
   [[nodiscard]] const std::vector<std::string>& foreign() const { return foreign_; }
   /// A warning if the runner's unit is running but not enabled. Otherwise empty.
   [[nodiscard]] std::string warning_for(const std::string& name) const;
+  /// A warning if neither its own unit nor a runner starts the packaged node at boot. Otherwise
+  /// empty.
+  [[nodiscard]] std::string warning_for_node() const;
   /// Polls now, unless the last poll was less than `interval_min` ago.
   void refresh();
   /// Call this when a runner disconnects, because its unit is about to record how it exited.

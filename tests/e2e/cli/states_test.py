@@ -153,6 +153,7 @@ class Units(StatesTest):
         self.file, self.link = NAMES / self.name, WANTS / f"duckduckgoose@{self.name}.service"
         WANTS.mkdir(parents=True, exist_ok=True)
         self.link.symlink_to("/lib/systemd/system/duckduckgoose@.service")
+        self.addCleanup(self.link.unlink, missing_ok=True)
         self.run_folder = pathlib.Path("/run/duckduckgoose-names", self.name)
         self.starts = 0
 
@@ -279,6 +280,22 @@ class Units(StatesTest):
             link.touch()
             self.assertEqual(self.notes(), [])
             link.unlink()
+
+    def test_a_packaged_node_that_nothing_starts_at_boot_produces_a_status_note(self):
+        def noted():
+            return [it["nodes"] for it in node.survey()["notes"]
+                    if "`systemctl enable duckduckgoose`" in it["what"]]
+        node = self.first(RUNTIME_DIRECTORY="/run/duckduckgoose.owner")
+        self.assertEqual(noted(), [], "expected no note, because an enabled runner starts the node")
+        self.end_unit(self.start_unit("CDM=sleep 1000\nDUCK_ELECTOR=script:/nowhere\n"))
+        harness.until("a runner with an external store no longer counts", noted)
+        self.link.unlink()
+        harness.until("the node has a note", lambda: noted() == [[node.address]])
+        self.assertNotIn("not enabled", str(self.a.survey()["notes"]))
+        link = WANTS / "duckduckgoose.service"
+        link.touch()
+        self.addCleanup(link.unlink)
+        self.assertEqual(noted(), [])
 
     def test_each_ignored_line_of_a_service_file_produces_a_status_note(self):
         self.start_unit("HOLD=yes\nDUCK_HEALTH=false\nDUCK_HEALTH=true\nDUCK_HEALHT=true\n")
