@@ -249,6 +249,34 @@ std::string unit_of(const std::string& value) {
   return value.ends_with(".service") ? value : value + ".service";
 }
 
+/// Strips the trailing comment that without_comment() leaves to the shell.
+std::string_view without_shell_comment(std::string_view command) {
+  char quote = 0;
+  for (std::size_t i = 0; i + 1 < command.size(); ++i) {
+    const char it = command[i];
+    if (it == '\\' && quote != '\'') {
+      ++i;
+    } else if (quote != 0) {
+      if (it == quote) quote = 0;
+    } else if (it == '"' || it == '\'') {
+      quote = it;
+    } else if (blanks.contains(it) && command[i + 1] == '#') {
+      return trimmed(command.substr(0, i));
+    }
+  }
+  return command;
+}
+
+/// The file's settings, except for UNIT, in a form that can be compared.
+Environment::Variables effective_settings(const ServiceFile& file) {
+  Environment::Variables all = file.external_store.variables;
+  all["CMD"] = without_shell_comment(file.command);
+  for (const auto& [key, value] : file.settings) {
+    if (!value.empty()) all[key] = is_command(key) ? without_shell_comment(value) : value;
+  }
+  return all;
+}
+
 }  // namespace
 
 std::string value_in_service_file(std::string_view text, std::string_view key) {
@@ -390,6 +418,21 @@ Expected<ServiceFile> read_service_file(const std::string& path) {
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) return refuse(exit_code::configuration, cannot_be_read(path, file.error()));
   return parse_whole_file(*file, path);
+}
+
+std::string changed_file_warning(const ServiceFile& loaded) {
+  const std::string fails = ", so the runner will fail at its next start; ";
+  const auto text = os::read_text_file(loaded.path, os::settings_bytes_max);
+  if (!text) return cannot_be_read(loaded.path, text.error()) + fails + "restore the file";
+  const auto file = parse_whole_file(*text, loaded.path);
+  if (file && file->units == loaded.units &&
+      effective_settings(*file) == effective_settings(loaded))
+    return {};
+  if (!file || !read_workload_fields(Values{{}, Environment{file->settings}}))
+    return loaded.path + " is invalid" + fails + "run `duckduckgoose validate`";
+  return "the settings in " + loaded.path +
+         " have changed since the runner started; run `duckduckgoose validate`, then restart the "
+         "runner to apply them";
 }
 
 std::expected<StoreConfig, std::string> read_trusted_store(const std::string& name,

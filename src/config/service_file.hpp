@@ -78,4 +78,9 @@ struct ServiceFile {
 [[nodiscard]] Expected<ServiceFile> read_service_file_for(
     const std::string& name, const std::string& directory = std::string{names_directory});
 
+/// Reads the file of `loaded` again, and returns a warning if it is gone or invalid, or has other
+/// settings. Empty: it is unchanged. Anyone can read the warning, so it quotes nothing from the
+/// file.
+[[nodiscard]] std::string changed_file_warning(const ServiceFile& loaded);
+
 }  // namespace duckduckgoose::config

@@ -49,6 +49,7 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
       lease_source_{make_lease_source()},
       status_line_{loop, log_, keeper_, *lease_source_, settings_.external_store.has_value()},
       notifier_{loop, log_, settings_, [this] { return state_facts_of(facts()); }},
+      file_watch_{loop, log_, settings_.check_file, [this] { on_state_changed(); }},
       pending_exit_{settings_.workload->once ? exit_code::try_again : exit_code::success, {}} {
   log_.set_node({}, settings_.name);
 }
@@ -449,6 +450,7 @@ void RunnerProcess::report_state() {
   names::Report report = report_of(facts());
   failed_start_.amend(report, net::Loop::now(), driver_->supervisor().stand_aside().demotion());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
+  if (!file_watch_.warning().empty()) report.notes.push_back(file_watch_.warning());
   lease_source_->report(report);
   run_change_hook();
   // While the on-duck hook is still due, the record of its previous run stays.

@@ -16,6 +16,7 @@
 #include "runner/active_socket.hpp"
 #include "runner/change_notifier.hpp"
 #include "runner/failed_start.hpp"
+#include "runner/file_watch.hpp"
 #include "runner/library_channel.hpp"
 #include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
@@ -99,6 +100,7 @@ class RunnerProcess {
   std::optional<ScheduledJob> job_;                    ///< Set for `only --job`.
   ChangeNotifier notifier_;
   FailedStart failed_start_;
+  FileWatch file_watch_;
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string grace_warning_;   ///< The last result of grace_warning().
   bool is_stopping_ = false;    ///< stop() was called.

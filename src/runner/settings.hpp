@@ -101,6 +101,9 @@ struct Settings {
   std::string active_socket{};  ///< The path of the ActiveSocket, for a unit. Empty: there is none.
   /// Returns the unit's current problems. It must not block. Empty: there is no unit.
   std::function<UnitProblems()> unit_problems{};
+  /// Returns a warning if the service file has changed. It can block, and is called in a thread
+  /// that might outlive the runner. Empty: there is no service file.
+  std::function<std::string()> check_file{};
   /// Reports whether this runner has no lease and is not stopping its units. It must not block.
   std::function<void(bool is_spare)> set_spare{};
   /// Records whether the on-duck hook has failed, so that this is known after the runner exits.

@@ -45,6 +45,8 @@ Expected<int> run_service(const ParsedCommand& call) {
   if (!settings) return refusal(settings.error());
   if (*on_change) settings->on_change = std::bind_front(os::notify_change, **on_change);
   for (const std::string& it : config.file.warnings) settings->workload->warn(it);
+  if (!config.file.path.empty())
+    settings->check_file = std::bind_front(config::changed_file_warning, config.file);
   if (systemd::is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
     config::print_problem(&call.command, call.values, LogLevel::warn,
                           os::not_enabled_warning(name));

@@ -303,6 +303,15 @@ class Units(StatesTest):
         self.assertRegex(repeated, "line 3 of .*DUCK_HEALTH is set more than once")
         self.assertRegex(misspelt, "line 4 of .*DUCK_HEALHT")
 
+    def test_an_edited_service_file_produces_a_status_note_after_a_minute(self):
+        runner = self.start_unit("CMD=sleep 1000\n")
+        self.until_state("running")
+        self.file.write_text("CMD=sleep 999\n")
+        warning = f"the settings in {self.file} have changed"
+        harness.until("the runner logs the change", lambda: warning in runner.words(),
+                      60 + harness.LIMIT)
+        harness.until("`status --all` has a note", lambda: warning in str(self.notes()))
+
     def test_an_invalid_health_interval_and_a_missing_health_check_produce_status_notes(self):
         self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVAL=5\n")
         self.until_state("running")

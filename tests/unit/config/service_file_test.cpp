@@ -1,7 +1,9 @@
 #include "config/service_file.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <fstream>
 #include <utility>
 
 #include "config/values.hpp"
@@ -237,6 +239,44 @@ TEST(NameOfService, invalid_name_is_rejected_with_a_suggestion_or_the_naming_rul
     ASSERT_FALSE(checked) << typed;
     EXPECT_NE(checked.error().message.find("1 to 64 lowercase letters"), std::string::npos);
   }
+}
+
+/// The warning of a runner that has read `loaded`, if its file now contains `text`.
+std::string warning_after_edit(const std::string& loaded, const std::string& text) {
+  const std::string path = testing::TempDir() + "service-file-" + std::to_string(getpid());
+  std::ofstream{path} << text;
+  std::string warning = changed_file_warning(parse_service_file(loaded, path).value());
+  unlink(path.c_str());
+  EXPECT_FALSE(warning.contains("s3cret")) << warning;
+  return warning;
+}
+
+TEST(ChangedServiceFile, is_not_reported_for_comments_order_or_quotes) {
+  for (const char* const text : {"# reviewed\nDUCK_HEALTH = 'true'\n\nCMD=mail 'a'\nDUCK_VIP=\n",
+                                 "CMD=mail 'a'  # Bob's\nDUCK_HEALTH=true # always"}) {
+    EXPECT_EQ(warning_after_edit("CMD=mail 'a'\nDUCK_HEALTH=true", text), "") << text;
+  }
+  EXPECT_EQ(warning_after_edit("UNIT=a,b", "UNIT=a.service b # both"), "");
+}
+
+TEST(ChangedServiceFile, is_reported_for_each_kind_of_setting) {
+  for (const auto& [loaded, text] :
+       {std::pair{"CMD=mail", "CMD=mail s3cret"},
+        {"CMD=mail ' #a'", "CMD=mail ' #b'"},
+        {"CMD=mail \\ #a", "CMD=mail \\ #b"},
+        {"CMD=mail", "HOLD=yes"},
+        {"UNIT=a,b", "UNIT=b,a"},
+        {"HOLD=yes\nDUCK_HEALTH=s3cret", "HOLD=yes"},
+        {"HOLD=yes\nDUCK_ELECTOR=script:/a", "HOLD=yes\nDUCK_ELECTOR=script:/a\nKEY=s3cret"}}) {
+    EXPECT_TRUE(warning_after_edit(loaded, text).contains("have changed")) << text;
+  }
+}
+
+TEST(ChangedServiceFile, is_reported_if_it_is_invalid_or_gone) {
+  for (const char* const text : {"", "HOLD=yes\ns3cret", "HOLD=yes\nDUCK_TAKEOVER_DELAY=s3cret"})
+    EXPECT_TRUE(warning_after_edit("HOLD=yes", text).contains("is invalid")) << text;
+  EXPECT_TRUE(
+      changed_file_warning(parse("HOLD=yes").value()).starts_with("cannot read names.d/mail"));
 }
 
 }  // namespace

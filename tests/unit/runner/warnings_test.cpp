@@ -21,5 +21,21 @@ TEST(RunnerWarning, about_an_unreachable_store_is_not_delayed) {
   EXPECT_THAT(it.log, ::testing::ContainsRegex("level=warn[^\n]*waiting for a response"));
 }
 
+TEST(RunnerWarning, about_the_service_file_comes_and_goes_with_one_check_a_minute) {
+  Machine it;
+  it.stop();
+  it.run_for(5s);
+  int checks = 0;
+  it.runner.settings.check_file = [&] { return ++checks <= 2 ? "the file has changed" : ""; };
+  it.runner.start();
+  it.run_for(65s);
+  EXPECT_THAT(it.report.notes, ::testing::ElementsAre("the file has changed"));
+  EXPECT_THAT(std::exchange(it.log, {}), ::testing::HasSubstr("the file has changed"));
+  it.run_for(2min);
+  EXPECT_THAT(it.report.notes, ::testing::IsEmpty());
+  EXPECT_EQ(it.log, "");
+  EXPECT_EQ(checks, 3);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::runner::testing
