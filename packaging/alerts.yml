@@ -171,14 +171,19 @@ groups:
             {{ $labels.name }}
           description: "The command will stop when its lease expires. Check the runner's log for the cause."
 
+      # The goose cannot see a partition between the other voters. If it fails, at least one of them
+      # must still reach a quorum. Nodes up to version 0.6.0 do not export duckduckgoose_is_voter.
       - alert: DuckDuckGooseNoFailureTolerated
-        expr: max by (job) (duckduckgoose_failures_tolerated and duckduckgoose_is_goose == 1) == 0
+        expr: >-
+          max by (job) (duckduckgoose_failures_tolerated and duckduckgoose_is_goose == 1) == 0
+          or max by (job) (duckduckgoose_failures_tolerated and duckduckgoose_is_voter == 1
+            and duckduckgoose_is_goose == 0 and duckduckgoose_has_goose == 1) == 0
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }} will lose its quorum if one more voter fails"
-          description: "Run `duckduckgoose status` to see which voters are missing."
+          description: "Run `duckduckgoose status --all` to see which voters are missing."
 
       # A dead voter's last round trip is still exported.
       - alert: DuckDuckGooseVoterTooSlow

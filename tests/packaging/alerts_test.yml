@@ -419,7 +419,44 @@ tests:
           - exp_labels: {job: pond, severity: warning}
             exp_annotations:
               summary: pond will lose its quorum if one more voter fails
-              description: "Run `duckduckgoose status` to see which voters are missing."
+              description: "Run `duckduckgoose status --all` to see which voters are missing."
+
+  - name: No other voter would reach a quorum without the goose. One that would is enough, but an observer is not.
+    interval: 1m
+    input_series:
+      - {series: 'duckduckgoose_failures_tolerated{job="pond", instance="a"}', values: 1x20}
+      - {series: 'duckduckgoose_is_goose{job="pond", instance="a"}', values: 1+0x20}
+      - {series: 'duckduckgoose_is_voter{job="pond", instance="a"}', values: 1+0x20}
+      - {series: 'duckduckgoose_has_goose{job="pond", instance="a"}', values: 1+0x20}
+      - {series: 'duckduckgoose_failures_tolerated{job="pond", instance="b"}', values: 1x9 0x9}
+      - {series: 'duckduckgoose_is_goose{job="pond", instance="b"}', values: 0+0x20}
+      - {series: 'duckduckgoose_is_voter{job="pond", instance="b"}', values: 1+0x20}
+      - {series: 'duckduckgoose_has_goose{job="pond", instance="b"}', values: 1+0x20}
+      - {series: 'duckduckgoose_failures_tolerated{job="pond", instance="observer"}', values: 1x20}
+      - {series: 'duckduckgoose_is_goose{job="pond", instance="observer"}', values: 0+0x20}
+      - {series: 'duckduckgoose_is_voter{job="pond", instance="observer"}', values: 0+0x20}
+      - {series: 'duckduckgoose_has_goose{job="pond", instance="observer"}', values: 1+0x20}
+      - {series: 'duckduckgoose_failures_tolerated{job="five", instance="b"}', values: 1x20}
+      - {series: 'duckduckgoose_is_goose{job="five", instance="b"}', values: 0+0x20}
+      - {series: 'duckduckgoose_is_voter{job="five", instance="b"}', values: 1+0x20}
+      - {series: 'duckduckgoose_has_goose{job="five", instance="b"}', values: 1+0x20}
+      - {series: 'duckduckgoose_failures_tolerated{job="five", instance="c"}', values: 0x20}
+      - {series: 'duckduckgoose_is_goose{job="five", instance="c"}', values: 0+0x20}
+      - {series: 'duckduckgoose_is_voter{job="five", instance="c"}', values: 1+0x20}
+      - {series: 'duckduckgoose_has_goose{job="five", instance="c"}', values: 1+0x20}
+      - {series: 'duckduckgoose_failures_tolerated{job="isolated", instance="b"}', values: 0x20}
+      - {series: 'duckduckgoose_is_goose{job="isolated", instance="b"}', values: 0+0x20}
+      - {series: 'duckduckgoose_is_voter{job="isolated", instance="b"}', values: 1+0x20}
+      - {series: 'duckduckgoose_has_goose{job="isolated", instance="b"}', values: 0+0x20}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: DuckDuckGooseNoFailureTolerated}
+      - eval_time: 15m
+        alertname: DuckDuckGooseNoFailureTolerated
+        exp_alerts:
+          - exp_labels: {job: pond, severity: warning}
+            exp_annotations:
+              summary: pond will lose its quorum if one more voter fails
+              description: "Run `duckduckgoose status --all` to see which voters are missing."
 
   - name: A voter is too slow for a minute. A single late response is ignored, and so is a distant or dead voter.
     interval: 15s

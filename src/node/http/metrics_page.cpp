@@ -52,6 +52,7 @@ void show_cluster(wire::MetricsWriter& out, const Configuration& config,
   out.gauge("duckduckgoose_config_version",
             "Configuration version, which increases with each membership change.")
       .add(config.stamp.version);
+  out.gauge("duckduckgoose_is_voter", "1 if this node is a voter.").add(config.has(status.id));
   out.gauge("duckduckgoose_voters", "Number of voters.").add(*status.voters);
   out.gauge("duckduckgoose_voters_connected",
             "Number of voters that this node can reach, including itself.")

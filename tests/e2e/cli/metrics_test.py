@@ -187,6 +187,7 @@ class Figures(harness.ClusterTest):
                           lambda look=peers: look() == others)
         observer = next(it for it in ducks if it.status()["id"] not in voters)
         self.assertEqual(figures(observer)["is_goose"], 0)
+        self.assertEqual([figures(it).get("is_voter", 0) for it in (goose, observer)], [1, 0])
 
     def test_metrics_count_the_death_of_a_goose(self):
         goose, *ducks = self.cluster(3)
