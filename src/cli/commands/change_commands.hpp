@@ -47,6 +47,9 @@ using HandoverEvaluator = std::function<Expected<int>(const Expected<net::Client
                                           std::span<const wire::ServiceStatus> before,
                                           std::chrono::steady_clock::time_point end);
 
+/// Warns that the move of a failing service is not verified, so that exit code 0 misleads nobody.
+void warn_if_unverified(const Values& values, const wire::ServiceStatus& before);
+
 /// The extra time to wait for these services. It is their longest takeover delay, because a stop
 /// can take that long. 0: no service has a delay, or the user specified --timeout.
 [[nodiscard]] Duration extra_wait_time(const Values& values,

@@ -188,7 +188,9 @@ Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId n
   }
   std::erase_if(expected.services, [&](const wire::ServiceStatus& it) {
     if (was_cordoned) return std::ranges::count(it.machines, node, &wire::MachineState::id) == 0;
-    return !it.goose || it.goose->id != node || it.state != names::ServiceState::running;
+    if (!it.goose || it.goose->id != node) return true;
+    warn_if_unverified(values, it);
+    return it.state != names::ServiceState::running;
   });
   return expected;
 }
@@ -398,14 +400,16 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   const auto obstacles = await_drain(call, *target, node, held, end);
   if (!obstacles) return std::unexpected(obstacles.error());
   if (auto can = check_on_duck_hooks(call.values, held); !can) return std::unexpected(can.error());
-  if (!obstacles->empty()) return refuse_drain(*obstacles);
   const auto verified = verify_moves(call.values, *target, node, expected.services, end);
-  if (auto can = await_jobs(call, *target, node, end); !can) return std::unexpected(can.error());
-  if (verified) return done;
-  return refuse(exit_code::no,
-                "{}; the cordon remains in effect; fix the cause, or run `duckduckgoose uncordon "
-                "{}` so that the machine can take its services back",
-                verified.error().message, expected.machine);
+  const Expected<void> drained = obstacles->empty() ? await_jobs(call, *target, node, end)
+                                                    : Expected<void>{refuse_drain(*obstacles)};
+  if (verified) return drained ? done : std::unexpected(drained.error());
+  // An outage is reported even if something else has failed to leave the machine.
+  return refuse(drained ? exit_code::no : drained.error().exit_code,
+                "{}; to bring a service back, run `duckduckgoose uncordon {}` and, if it does not "
+                "return, `duckduckgoose handover --name NAME`; {}",
+                verified.error().message, expected.machine,
+                drained ? "the cordon remains in effect" : drained.error().message);
 }
 
 }  // namespace duckduckgoose::cli

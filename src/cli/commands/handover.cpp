@@ -44,11 +44,14 @@ std::vector<wire::ServiceStatus> with_delay(const TargetNode& node, const std::s
 }
 
 /// The status of the service `name`. None: it is not known to be running.
-std::optional<wire::ServiceStatus> if_running(TargetNode node, const std::string& name) {
+std::optional<wire::ServiceStatus> if_running(const Values& values, TargetNode node,
+                                              const std::string& name) {
   if (name.empty()) return std::nullopt;
   node.timeout = std::min(node.timeout, goose_query_timeout);
   for (const auto& it : fetch_services(node).value_or(std::vector<wire::ServiceStatus>{})) {
-    if (it.name == name && it.state == names::ServiceState::running) return it;
+    if (it.name != name) continue;
+    if (it.state == names::ServiceState::running) return it;
+    warn_if_unverified(values, it);
   }
   return std::nullopt;
 }
@@ -194,7 +197,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
   if (!before) return show(std::unexpected(before.error()));
   if (*name) await_readiness(*by_operator, **name, request.to);
   if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);
-  const auto running = if_running(*by_operator, name->value_or(""));
+  const auto running = if_running(call.values, *by_operator, name->value_or(""));
   const Clock::time_point end = Clock::now() + node->timeout;
   auto done = hand_over(call.values, *by_operator, before->status, request, show);
   if (!done || !running || !running->goose) return done;

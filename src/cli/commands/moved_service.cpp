@@ -27,7 +27,7 @@ MovedService::MovedService(const wire::ServiceStatus& before, NodeId from)
   }
 }
 
-void MovedService::update(Instant now, const wire::ServiceStatus& status) {
+void MovedService::update(Instant now, const wire::ServiceStatus& status, const Probe& responds) {
   using enum names::ServiceState;
   if (is_settled_) return;
   if (status.disabled || (old_token_ && status.token == old_token_)) return succeed();
@@ -43,7 +43,12 @@ void MovedService::update(Instant now, const wire::ServiceStatus& status) {
   if (!is_back_ && !is_unknown && !has_ended) return out_of_sight_since_.reset();
   if (!out_of_sight_since_) out_of_sight_since_ = now;
   if (now < *out_of_sight_since_ + report_lag) return;
-  if (is_unknown) return succeed();
+  // If the successor dies, the goose forgets its reports, and a new goose has never heard of it.
+  if (successor_ && (is_unknown || failure().empty()) && !responds(*successor_)) {
+    note_silence(*successor_);
+  } else if (is_unknown) {
+    return succeed();
+  }
   // After a failure, another spare might still become ready.
   is_settled_ = is_back_ || failure().empty();
 }
@@ -57,9 +62,9 @@ void MovedService::note_failures(const wire::ServiceStatus& status) {
     if (has_failed(it) && known_failures_.insert(it.id).second) failure_ = failed_on(it, it.why);
   }
   if (!status.goose || is_back_) return;
-  const wire::GooseStatus& holder = *status.goose;
+  const wire::GooseStatus& holder = successor_.emplace(*status.goose);
   if (status.free_in_ms) {
-    failure_ = failed_on(holder, "the machine or its runner is not responding");
+    note_silence(holder);
   } else if (status.state == names::ServiceState::failing) {
     failure_ = failed_on(holder, status.why);
     known_failures_.insert(holder.id);
@@ -71,6 +76,11 @@ void MovedService::note_failures(const wire::ServiceStatus& status) {
         failed_on(holder, status.vip_unusable.empty() ? "the link for its virtual IP is down"
                                                       : status.vip_unusable);
   }
+}
+
+void MovedService::note_silence(const wire::GooseStatus& machine) {
+  failure_ = name_ + " failed on " + address_or_id(machine) +
+             ": the machine or its runner is not responding";
 }
 
 void MovedService::succeed() {

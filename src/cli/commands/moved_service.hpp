@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,8 +24,10 @@ class MovedService {
   /// `before` is the service's status before it was asked to leave the machine `from`.
   MovedService(const wire::ServiceStatus& before, NodeId from);
 
+  /// Asks whether a machine's node is still responding.
+  using Probe = std::function<bool(const wire::GooseStatus&)>;
   /// Handles a report. If the goose no longer lists the service, pass an empty status.
-  void update(Instant now, const wire::ServiceStatus& status);
+  void update(Instant now, const wire::ServiceStatus& status, const Probe& responds);
 
   [[nodiscard]] const std::string& name() const { return name_; }
   /// True once further reports can no longer change the result.
@@ -38,6 +41,7 @@ class MovedService {
 
  private:
   void note_failures(const wire::ServiceStatus& status);
+  void note_silence(const wire::GooseStatus& machine);
   void succeed();
 
   std::string name_;
@@ -45,6 +49,7 @@ class MovedService {
   std::optional<Token> old_token_;  ///< The turn that the move should end, if any.
   /// The machines whose failure has been noted already, or had nothing to do with this move.
   std::set<NodeId> known_failures_;
+  std::optional<wire::GooseStatus> successor_;  ///< The last other machine that held the service.
   std::string failure_;
   std::string vip_failure_;  ///< Unlike `failure_`, this is forgotten once the VIPs are usable.
   /// Since when the service has been back, gone or in an unknown state.

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <set>
 #include <string>
 #include <thread>
@@ -11,23 +12,44 @@
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/moved_service.hpp"
 #include "os/clock.hpp"
+#include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
 
 constexpr Duration move_poll_interval = std::chrono::milliseconds{100};
 
+/// Asks the machine directly, and then through `relay` in case it is behind NAT.
+bool is_responding(const Values& values, const TargetNode& relay,
+                   const wire::GooseStatus& machine) {
+  const auto direct = fetch_status_at(values, address_or_id(machine), goose_query_timeout);
+  return (direct && direct->status.id == machine.id) ||
+         fetch(relay, "/peers/" + wire::to_text(machine.id) + "/status", wire::parse_status)
+             .has_value();
+}
+
 /// Polls until every move is settled or the time is up. Returns the last poll's error, if any.
-std::string follow_moves(std::vector<MovedService>& moves, const TargetNode& node,
-                         std::chrono::steady_clock::time_point end, bool is_quiet) {
+std::string follow_moves(const Values& values, std::vector<MovedService>& moves,
+                         const TargetNode& node, std::chrono::steady_clock::time_point end) {
   std::set<std::string> printed;
+  std::map<NodeId, bool> probed;  // A dead machine costs a timeout, so each is asked only once.
+  const MovedService::Probe responds = [&](const wire::GooseStatus& machine) {
+    if (!probed.contains(machine.id)) probed[machine.id] = is_responding(values, node, machine);
+    return probed.at(machine.id);
+  };
   for (;; std::this_thread::sleep_for(move_poll_interval)) {
     const auto services = fetch_services(node);
     for (MovedService& move : moves) {
       if (!services) break;
-      const auto status = std::ranges::find(*services, move.name(), &wire::ServiceStatus::name);
-      move.update(os::now(), status == services->end() ? wire::ServiceStatus{} : *status);
-      if (!is_quiet && !move.failure().empty() && printed.insert(move.failure()).second)
+      const auto found = std::ranges::find(*services, move.name(), &wire::ServiceStatus::name);
+      const wire::ServiceStatus status = found == services->end() ? wire::ServiceStatus{} : *found;
+      const bool had_failed = !move.failure().empty();
+      move.update(os::now(), status, responds);
+      if (values.has_flag(Opt::quiet)) continue;
+      if (had_failed && move.failure().empty() && status.goose &&
+          status.state == names::ServiceState::running)
+        print_error(move.name() + " is now running on " + address_or_id(*status.goose));
+      if (!move.failure().empty() && printed.insert(move.failure()).second)
         print_error("warning: " + move.failure());
     }
     if (std::ranges::all_of(moves, &MovedService::is_settled) ||
@@ -39,22 +61,28 @@ std::string follow_moves(std::vector<MovedService>& moves, const TargetNode& nod
 
 }  // namespace
 
+void warn_if_unverified(const Values& values, const wire::ServiceStatus& before) {
+  if (before.state != names::ServiceState::failing || before.waiting.empty()) return;
+  if (values.has_flag(Opt::quiet) || values.has_flag(Opt::no_verify)) return;
+  print_error("warning: " + before.name +
+              " is already failing, so this command does not check whether it starts elsewhere");
+}
+
 Expected<void> verify_moves(const Values& values, TargetNode node, NodeId from,
                             std::span<const wire::ServiceStatus> before,
                             std::chrono::steady_clock::time_point end) {
   if (before.empty() || values.has_flag(Opt::no_verify)) return {};
-  const bool is_quiet = values.has_flag(Opt::quiet);
   node.timeout = std::min(node.timeout, goose_query_timeout);
   std::vector<MovedService> moves;
   for (const wire::ServiceStatus& it : before) moves.emplace_back(it, from);
   const std::string trouble =
-      follow_moves(moves, node, end + extra_wait_time(values, before), is_quiet);
+      follow_moves(values, moves, node, end + extra_wait_time(values, before));
   std::string failures;
   for (const MovedService& it : moves) {
     if (!it.failure().empty()) {
       failures += (failures.empty() ? "" : "; ") + it.failure();
       if (it.is_back()) failures += "; it has returned to its previous machine";
-    } else if (!it.is_settled() && !it.is_back() && !is_quiet) {
+    } else if (!it.is_settled() && !it.is_back() && !values.has_flag(Opt::quiet)) {
       print_error(fmt::format(
           "warning: {0} {1}; check it with `duckduckgoose status --name {0}`", it.name(),
           trouble.empty() ? "is still starting" : "might not have started: " + trouble));

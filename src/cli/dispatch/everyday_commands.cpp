@@ -198,8 +198,8 @@ const std::vector<Command> everyday_table{
          "ID or an ID prefix of at least 4 digits.\n\n"
          "With --name, move that service to another machine; the goose does not change. The "
          "service is stopped first, and can move only to a spare (a machine that is waiting "
-         "for it). The command then waits until the service has run there for 1 s, and exits "
-         "with code 1 if it fails.\n\n"
+         "for it). If the service was running, the command then waits until it has run there for "
+         "1 s, and exits with code 1 if it fails.\n\n"
          "With --elector, send the request to the external store of `run --elector` instead "
          "of a node. NODE is then the name of a machine, as shown by `status --elector`.",
      .options =

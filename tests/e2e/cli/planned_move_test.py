@@ -1,5 +1,6 @@
 """Tests that `cordon` and `handover --name` report whether the service works after the move."""
 
+import concurrent.futures
 import json
 import subprocess
 
@@ -16,7 +17,7 @@ class PlannedMove(ServiceTest):
         """Runs the service on a, and starts a spare with these options on b."""
         self.run_at(self.a.port)
         self.until_state("running")
-        self.run_at(self.b.port, *words, **options)
+        self.spare = self.run_at(self.b.port, *words, **options)
         self.until_machines("running", "waiting")
 
     def hand_over(self, *words):
@@ -41,6 +42,38 @@ class PlannedMove(ServiceTest):
             self.assertIn(f"failed on {self.b.address}", cordon.stderr.readline())
             self.switch.touch()
             self.assertEqual(cordon.wait(harness.LIMIT), 0)
+            self.assertIn(f"is now running on {self.b.address}", cordon.stderr.read())
+
+    def test_cordon_fails_if_the_spare_loses_power_during_the_start(self):
+        self.begin("--health", "false", "--start-timeout", "80s")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            cordon = pool.submit(self.a.command, "cordon", "--timeout", f"{5 * harness.PROMISE_S}s")
+            harness.until("the service has been starting for 2 s", lambda: (
+                (it := self.entry()).get("state") == "starting" and it["state_ms"] > 2000))
+            self.b.kill()
+            self.spare.crash()
+            code, _, err = cordon.result()
+        self.assertEqual(code, 1, err)
+        self.assertIn(self.b.address, err)
+
+    def test_cordon_reports_an_outage_even_if_another_service_cannot_move(self):
+        self.begin(cmd=["false"])
+        broken, self.name = self.name, f"{self.name}-stuck"
+        self.run_at(self.a.port)
+        self.run_at(self.b.port, "--ready", "false")
+        self.until_machines("running", "aside")
+        code, _, err = self.a.command("cordon", *BRIEF)
+        self.assertEqual(code, 1, err)
+        self.assertRegex(err, f"{broken} failed on .*uncordon.*cannot move {self.name}")
+
+    def test_move_of_a_failing_service_warns_that_it_is_not_verified(self):
+        self.run_at(self.a.port, "--health", f"test ! -e {self.switch}", "--health-retries", "100")
+        self.until_state("running")
+        self.run_at(self.b.port)
+        self.switch.touch()
+        self.until_machines("failing", "waiting")
+        code, _, err = self.hand_over()
+        self.assertEqual((code, "does not check" in err), (0, True), err)
 
     def test_handover_fails_if_the_service_comes_back_after_a_failure(self):
         self.begin(cmd=["false"])

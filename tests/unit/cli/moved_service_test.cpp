@@ -36,7 +36,7 @@ struct PlannedMove : testing::Test {
 
   /// Reports the status once, and returns the verdict so far.
   std::string glimpse(const wire::ServiceStatus& status) {
-    move.update(now, status);
+    move.update(now, status, [this](const auto&) { return is_successor_alive; });
     now += MovedService::report_lag;
     return (move.is_settled() ? "settled" : "open") +
            (move.failure().empty() ? "" : ": " + move.failure());
@@ -49,6 +49,7 @@ struct PlannedMove : testing::Test {
 
   MovedService move{original(), NodeId{1}};
   Instant now;
+  bool is_successor_alive = true;
 };
 
 TEST_F(PlannedMove, succeeds_once_the_service_has_run_elsewhere_for_a_second) {
@@ -70,6 +71,7 @@ TEST_F(PlannedMove, succeeds_if_the_service_stays_ends_returns_or_cannot_be_judg
   EXPECT_EQ(glimpse(original()), "settled");
   for (const auto& it : {wire::ServiceStatus{}, on(1, State::running), on(2, State::unknown)}) {
     move = {original(), NodeId{1}};
+    glimpse(on(2, State::starting));
     EXPECT_EQ(see(it), "settled");
   }
 }
@@ -113,6 +115,17 @@ TEST_F(PlannedMove, fails_if_the_new_machine_dies_within_the_first_second) {
   status.free_in_ms = 900;
   see(status);
   EXPECT_EQ(see({}), "open: web failed on n2: the machine or its runner is not responding");
+}
+
+TEST_F(PlannedMove, fails_if_the_goose_has_forgotten_a_new_machine_that_died) {
+  is_successor_alive = false;
+  for (const auto& it : {wire::ServiceStatus{}, on(1, State::running), on(2, State::unknown)}) {
+    move = {original(), NodeId{1}};
+    glimpse(on(2, State::starting));
+    see(it);
+    EXPECT_EQ(move.failure(), "web failed on n2: the machine or its runner is not responding");
+    EXPECT_EQ(move.is_settled(), move.is_back());
+  }
 }
 
 TEST_F(PlannedMove, fails_for_as_long_as_a_virtual_ip_is_unusable) {
