@@ -425,7 +425,8 @@ std::string changed_file_warning(const ServiceFile& loaded) {
   const auto text = os::read_text_file(loaded.path, os::settings_bytes_max);
   if (!text) return cannot_be_read(loaded.path, text.error()) + fails + "restore the file";
   const auto file = parse_whole_file(*text, loaded.path);
-  if (file && file->units == loaded.units &&
+  // A mistyped setting is ignored, so it shows only as a new warning.
+  if (file && file->units == loaded.units && file->warnings.size() <= loaded.warnings.size() &&
       effective_settings(*file) == effective_settings(loaded))
     return {};
   if (!file || !read_workload_fields(Values{{}, Environment{file->settings}}))

@@ -265,6 +265,7 @@ TEST(ChangedServiceFile, is_reported_for_each_kind_of_setting) {
         {"CMD=mail ' #a'", "CMD=mail ' #b'"},
         {"CMD=mail \\ #a", "CMD=mail \\ #b"},
         {"CMD=mail", "HOLD=yes"},
+        {"HOLD=yes", "HOLD=yes\nDUCK_HELTH=s3cret"},
         {"UNIT=a,b", "UNIT=b,a"},
         {"HOLD=yes\nDUCK_HEALTH=s3cret", "HOLD=yes"},
         {"HOLD=yes\nDUCK_ELECTOR=script:/a", "HOLD=yes\nDUCK_ELECTOR=script:/a\nKEY=s3cret"}}) {
