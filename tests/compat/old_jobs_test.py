@@ -45,7 +45,8 @@ class ExampleNodes(OldNodes):
     def old_node(self, goose: harness.Node) -> harness.Node:
         node = self.node()
         self.addCleanup(node.kill)
-        return node.start_as([sys.executable, "-B", ROOT / "examples/duck.py", "--voter", "--port",
+        duck = ROOT / "examples/python-node/duck.py"
+        return node.start_as([sys.executable, "-B", duck, "--voter", "--port",
                               str(node.port), "--data", node.data, "--join", goose.address])
 
     def until_joined(self, nodes: list[harness.Node]) -> None:

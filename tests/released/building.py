@@ -24,6 +24,11 @@ def numbers_of(version):
     return [int(it) for it in version.split(".")]
 
 
+def python_node_in(source):
+    """Returns the files of the example node. Up to 0.6.0, they were directly in examples/."""
+    return sorted([*source.glob("examples/*.py"), *source.glob("examples/python-node/*.py")])
+
+
 def digest_of(example):
     """Hashes an example without its version number, which changes in every release."""
     return hashlib.sha256(re.sub(rb"(?m)^VERSION = .*", b"", example.read_bytes())).hexdigest()

@@ -1,6 +1,6 @@
 """Checks that each release's example Python node still works with the current binary.
 
-usage: examples_test.py PROGRAM; needs examples/ in PYTHONPATH
+usage: examples_test.py PROGRAM; needs examples/python-node/ in PYTHONPATH
 """
 
 import pathlib
@@ -16,6 +16,10 @@ CASES = ("test_joins_a_cluster_with_a_secret_by_a_certificate", "test_votes",
 
 
 class Released(unittest.TestCase):
+    def test_example_node_is_found_in_both_layouts(self):
+        for source in ROOT, ROOT / "tests/released/5534a58":
+            self.assertIn("duck.py", [it.name for it in building.python_node_in(source)], source)
+
     @unittest.skipIf(int(duck_test.websockets.__version__.split(".")[0]) >= 14,
                      "the released examples need the API that websockets had before version 14")
     def test_example_node_of_each_release_can_join_vote_and_become_the_goose(self):
@@ -26,7 +30,7 @@ class Released(unittest.TestCase):
             for line in (sample / "unchanged").read_text(encoding="ascii").splitlines():
                 digest, name = line.split()
                 present = duck_test.EXAMPLES / name
-                self.assertEqual(building.digest_of(present), digest, f"expected examples/{name} "
+                self.assertEqual(building.digest_of(present), digest, f"expected {present} "
                                  f"to be unchanged; copy the released file into {sample}, and "
                                  "remove its line from `unchanged`")
                 (folder / name).write_bytes(present.read_bytes())

@@ -97,8 +97,8 @@ def make(commit):
     shutil.copyfile(source / "docs/protocol.schema.json", FOLDER / "protocol.schema.json")
     (FOLDER / "examples").mkdir()
     unchanged = ""
-    for it in sorted((source / "examples").glob("*.py")):
-        present = ROOT / "examples" / it.name
+    for it in building.python_node_in(source):
+        present = ROOT / "examples/python-node" / it.name
         if present.exists() and building.digest_of(present) == building.digest_of(it):
             unchanged += f"{building.digest_of(it)}  {it.name}\n"
         else:

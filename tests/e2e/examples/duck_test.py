@@ -1,6 +1,6 @@
 """A node in Python beside nodes of the program: it listens, it votes, and it can be the goose.
 
-usage: duck_test.py PROGRAM; needs examples/ in PYTHONPATH
+usage: duck_test.py PROGRAM; needs examples/python-node/ in PYTHONPATH
 """
 
 import json
@@ -17,7 +17,7 @@ import websockets  # noqa: F401  # duck.py needs it
 
 from tests.support import ROOT, harness, pollers
 
-EXAMPLES = ROOT / "examples"
+EXAMPLES = ROOT / "examples/python-node"
 DUCK = EXAMPLES / "duck.py"
 HOLD_MS_MAX = 1000  # Of a promise of 4 s. The node in Python knows no holds.
 
