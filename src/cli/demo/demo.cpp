@@ -90,14 +90,20 @@ class DemoUi {
     cluster_.signal(old_goose, SIGKILL);
     const Duration killed = now();
     log_event("killing node " + std::to_string(old_goose) + ", the goose (kill -9)");
-    const auto replaced = poll_until(
-        [&] {
-          const DemoNode* const goose = find_goose(cluster_.nodes());
-          return goose != nullptr && goose->number != old_goose;
-        },
-        measure_interval, election_max, "another node to become the goose");
+    const auto is_replaced = [&] {
+      const DemoNode* const goose = find_goose(cluster_.nodes());
+      return goose != nullptr && goose->number != old_goose;
+    };
+    const auto replaced =
+        poll_until(is_replaced, measure_interval, election_max, "another node to become the goose");
     if (!replaced) return std::unexpected(replaced.error());
     const Duration gap = now() - killed;
+
+    // A node counts as dead once its keeper has exited, which can take longer than the election.
+    const DemoNode& victim = cluster_.nodes()[static_cast<std::size_t>(old_goose) - 1];
+    const auto exited = poll_until([&] { return victim.state == NodeState::dead && is_replaced(); },
+                                   gap_interval, election_max, "the killed node to exit");
+    if (!exited) return std::unexpected(exited.error());
     print_table();
     log_event(fmt::format("failover from node {} to node {} took {} ms", old_goose,
                           find_goose(cluster_.nodes())->number, gap / 1ms));
