@@ -17,12 +17,6 @@ x-node: &node
 x-runner: &runner
   image: duckduckgoose
   restart: always
-  command:
-    - run
-    - --name=mail
-    - --health=http://127.0.0.1:8080/healthz
-    - --ready=http://127.0.0.1:8080/healthz
-    - --health-interval=1s
   healthcheck: {disable: true}  # The image's check is for a node.
 
 x-application: &application
@@ -36,10 +30,23 @@ services:
   b: {<<: *node, ports: ["8082:8080"], volumes: ["data-b:/data", "./secret:/etc/duckduckgoose:ro,z"]}
   c: {<<: *node, ports: ["8083:8080"], volumes: ["data-c:/data", "./secret:/etc/duckduckgoose:ro,z"]}
 
-  # A runner finds its node's socket in the node's volume.
-  runner-a: {<<: *runner, network_mode: "service:a", volumes: ["data-a:/data"]}
-  runner-b: {<<: *runner, network_mode: "service:b", volumes: ["data-b:/data"]}
-  runner-c: {<<: *runner, network_mode: "service:c", volumes: ["data-c:/data"]}
+  # A runner finds its node's socket in the node's volume. Keep the node's name in both checks: a restarted node gets a
+  # new network, and 127.0.0.1 would still respond in the old one, where the replica cannot ask for holds.
+  runner-a:
+    <<: *runner
+    network_mode: "service:a"
+    volumes: ["data-a:/data"]
+    command: run --name=mail --health=http://a:8080/healthz --ready=http://a:8080/healthz --health-interval=1s
+  runner-b:
+    <<: *runner
+    network_mode: "service:b"
+    volumes: ["data-b:/data"]
+    command: run --name=mail --health=http://b:8080/healthz --ready=http://b:8080/healthz --health-interval=1s
+  runner-c:
+    <<: *runner
+    network_mode: "service:c"
+    volumes: ["data-c:/data"]
+    command: run --name=mail --health=http://c:8080/healthz --ready=http://c:8080/healthz --health-interval=1s
 
   application-a: {<<: *application, network_mode: "service:a"}
   application-b: {<<: *application, network_mode: "service:b"}
