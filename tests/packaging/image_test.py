@@ -10,15 +10,8 @@ import re
 
 from tests.lint.readme import readme
 from tests.packaging import machines
-from tests.support import harness, pages
+from tests.support import harness, pages, podman
 
-# The host might itself be a container that is not allowed to raise its limits.
-SETTINGS = """[containers]
-default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
-pids_limit = 0
-[engine]
-runtime = "runc"
-"""
 APPLICATION = r"""
 mkdir application && cd application
 cp /bin/busybox sh
@@ -36,7 +29,7 @@ class Image(machines.MachinesTest):
 
     def setUp(self):
         super().setUp()
-        self.on_each(f"echo '{SETTINGS}' >/etc/containers/containers.conf")
+        self.on_each(f"echo '{podman.SETTINGS}' >/etc/containers/containers.conf")
 
     def goose(self):
         """Returns the machine that runs the goose, or None if there is no goose."""
