@@ -137,6 +137,9 @@ class Guard(AddressTest):
         self.assert_says(runner, "cannot install the nftables rules for the virtual IP 10.0.0.101")
         harness.until("`status --all` names the limit", lambda: "limit of 1024 nftables chains"
                       in " ".join(host.command("status", "--all")[1].split()))
+        harness.until("the runner reports that its VIP is unusable", lambda: any(
+            "nftables" in it.get("vip_unusable", "")
+            for it in self.ask(host, "/status?figures")["figures"]["runners"]))
 
     def test_lets_a_duck_reach_the_vip_on_another_machine(self):
         first = self.holder()

@@ -66,6 +66,23 @@ class PlannedMove(ServiceTest):
         self.assertEqual(code, 1, err)
         self.assertRegex(err, f"{broken} failed on .*uncordon.*cannot move {self.name}")
 
+    def test_cordon_waits_for_the_slowest_service(self):
+        self.begin()
+        self.name += "-slow"
+        self.begin("--health", f"test -e {self.switch}", "--start-timeout", "80s")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            cordon = pool.submit(self.a.command, "cordon", *AMPLE)
+            harness.until("the slow service has been starting for 3 s", lambda: (
+                (it := self.entry()).get("state") == "starting" and it["state_ms"] > 3000))
+            self.switch.touch()
+            self.assertEqual(cordon.result()[::2], (0, ""))
+
+    def test_cordon_ignores_a_failing_service_that_has_no_runner_on_the_machine(self):
+        self.run_at(self.b.port, cmd=["false"])
+        self.until_state("failing")
+        for _ in range(2):  # The second time, the machine is already cordoned.
+            self.assertEqual(self.c.command("cordon")[::2], (0, ""))
+
     def test_move_of_a_failing_service_warns_that_it_is_not_verified(self):
         self.run_at(self.a.port, "--health", f"test ! -e {self.switch}", "--health-retries", "100")
         self.until_state("running")

@@ -1,5 +1,6 @@
 """DUCK_TAKEOVER_DELAY: a service has time to stop, and the next machine waits for it."""
 
+import concurrent.futures
 import pathlib
 import signal
 import time
@@ -63,6 +64,17 @@ class Delay(TakeoverTest):
         self.switch.touch()
         self.started(2)
         self.assertIn("clean", self.lines())
+
+    def test_handover_verifies_the_start_after_a_stop_that_outlasts_the_default_timeout(self):
+        self.two_runners("300s", cmd=self.stops_slowly())
+        self.until_state("running")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            handover = pool.submit(self.a.command, "handover", "--name", self.name)
+            harness.until("the service has been stopping for 15 s", lambda: (
+                (it := self.entry()).get("state") == "stopping" and it["state_ms"] > 15000))
+            self.switch.touch()
+            self.assertEqual(handover.result()[::2], (0, ""))
+        self.assertGreaterEqual(self.entry()["state_ms"], 1000)
 
     def test_spare_waits_for_the_full_delay_if_the_active_machine_dies(self):
         holder, _ = self.two_runners("8s")
