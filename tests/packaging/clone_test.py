@@ -110,8 +110,13 @@ class Image(unittest.TestCase):
               "tar -xz --strip-components=1", self.folder)
         podman.build(f"--layers=false --tag released -f {CLONE}/packaging/Containerfile .",
                      self.folder)
+        # Podman's layer cache overlooks a change to --chown, so repeat the last stage without it.
+        last_stage = (CLONE / "Dockerfile").read_text().rpartition("\nFROM ")[2]
+        (self.folder / "Dockerfile").write_text(f"FROM node-build AS build\nFROM {last_stage}")
+        podman.build("--layers=false --tag uncached .", self.folder)
         self.maxDiff = None
-        self.assertEqual(self.contents("duckduckgoose"), self.contents("released"))
+        for image in "duckduckgoose", "uncached":
+            self.assertEqual(self.contents(image), self.contents("released"), image)
 
     def test_reports_the_bare_version(self):
         version = re.search(r"duckduckgoose VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())
