@@ -20,6 +20,12 @@ class PlannedMove(ServiceTest):
         self.spare = self.run_at(self.b.port, *words, **options)
         self.until_machines("running", "waiting")
 
+    def make_c_the_goose(self):
+        """For a test that polls /names, which fails while a cordoned goose is handing over."""
+        self.hand_over_to(self.c, self.a)
+        self.until_one_goose([self.a, self.b, self.c])
+        self.until_machines("running", "waiting")
+
     def hand_over(self, *words):
         return self.c.command("handover", "--name", self.name, *words)
 
@@ -46,6 +52,7 @@ class PlannedMove(ServiceTest):
 
     def test_cordon_fails_if_the_spare_loses_power_during_the_start(self):
         self.begin("--health", "false", "--start-timeout", "80s")
+        self.make_c_the_goose()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             cordon = pool.submit(self.a.command, "cordon", "--timeout", f"{5 * harness.PROMISE_S}s")
             harness.until("the service has been starting for 2 s", lambda: (
@@ -70,6 +77,7 @@ class PlannedMove(ServiceTest):
         self.begin()
         self.name += "-slow"
         self.begin("--health", f"test -e {self.switch}", "--start-timeout", "80s")
+        self.make_c_the_goose()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             cordon = pool.submit(self.a.command, "cordon", *AMPLE)
             harness.until("the slow service has been starting for 3 s", lambda: (
