@@ -10,6 +10,7 @@
 x-node: &node
   image: duckduckgoose
   restart: always
+  stop_grace_period: 10s
   environment: {DUCK_JOIN: "a:4001,b:4001,c:4001", DUCK_EXPECT: "3"}
 
 # Asks for the service `mail`. The leader hands over if --health fails, and a replica can become the leader only while
@@ -17,6 +18,7 @@ x-node: &node
 x-runner: &runner
   image: duckduckgoose
   restart: always
+  stop_grace_period: 10s
   healthcheck: {disable: true}  # The image's check is for a node.
 
 x-application: &application
@@ -26,9 +28,10 @@ x-application: &application
 
 services:
   # Three named services instead of `replicas: 3`, because each node needs a stable name and its own volume.
-  a: {<<: *node, ports: ["8081:8080"], volumes: ["data-a:/data", "./secret:/etc/duckduckgoose:ro,z"]}
-  b: {<<: *node, ports: ["8082:8080"], volumes: ["data-b:/data", "./secret:/etc/duckduckgoose:ro,z"]}
-  c: {<<: *node, ports: ["8083:8080"], volumes: ["data-c:/data", "./secret:/etc/duckduckgoose:ro,z"]}
+  # `hostname` puts that name in /etc/hosts, so that the runner's checks do not depend on DNS.
+  a: {<<: *node, hostname: a, ports: ["8081:8080"], volumes: ["data-a:/data", "./secret:/etc/duckduckgoose:ro,z"]}
+  b: {<<: *node, hostname: b, ports: ["8082:8080"], volumes: ["data-b:/data", "./secret:/etc/duckduckgoose:ro,z"]}
+  c: {<<: *node, hostname: c, ports: ["8083:8080"], volumes: ["data-c:/data", "./secret:/etc/duckduckgoose:ro,z"]}
 
   # A runner finds its node's socket in the node's volume. Keep the node's name in both checks: a restarted node gets a
   # new network, and 127.0.0.1 would still respond in the old one, where the replica cannot ask for holds.

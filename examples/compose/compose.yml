@@ -5,6 +5,7 @@ x-node: &node
   image: duckduckgoose-example-node
   pull_policy: never
   restart: unless-stopped
+  stop_grace_period: 10s
   environment: {DUCK_JOIN: "a:4001,b:4001,c:4001", DUCK_EXPECT: "3"}
   depends_on: {secret: {condition: service_completed_successfully}}
 
@@ -14,6 +15,7 @@ x-application: &application
   pull_policy: never
   restart: unless-stopped
   user: "65532"
+  stop_grace_period: 30s  # Must cover your longest piece of work.
   environment: {DUCK_DATA: /data}
 
 services:
