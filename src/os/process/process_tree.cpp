@@ -31,12 +31,30 @@ std::string printable_name_of(pid_t process) {
   return name;
 }
 
+/// The children of all threads but the main one. Each thread uses up one of `threads_left`. Unlike
+/// children_of(), this does not scan all processes whenever a thread has just exited.
+std::vector<pid_t> children_of_other_threads(pid_t process, std::size_t& threads_left) {
+  std::vector<pid_t> children;
+  for (const pid_t thread : threads_of(process)) {
+    if (thread == process || threads_left == 0) continue;
+    --threads_left;
+    if (const auto listed = listed_children(thread))
+      children.insert(children.end(), listed->begin(), listed->end());
+  }
+  return children;
+}
+
 }  // namespace
 
 /// Walks depth first, so that many subshells cannot hide the programs that they are running.
 std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit) {
   std::vector<pid_t> found;
-  while (!roots.empty() && found.size() < limit) {
+  std::size_t threads_left = 4 * limit;
+  std::size_t searched = 0;  // How many of `found` have had their other threads searched.
+  while (found.size() < limit) {
+    while (roots.empty() && searched < found.size() && threads_left > 0)
+      roots = children_of_other_threads(found[searched++], threads_left);
+    if (roots.empty()) break;
     found.push_back(roots.back());
     roots.pop_back();
     for (const pid_t child : children_of(found.back())) roots.push_back(child);

@@ -14,7 +14,8 @@ namespace duckduckgoose::os {
 
 inline constexpr std::size_t process_names_bytes_max = 64;
 
-/// Lists at most `limit` processes, each before its children.
+/// Lists at most `limit` processes, each before its children. The children of main threads come
+/// first. To bound its time, the search covers at most four times `limit` other threads.
 [[nodiscard]] std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit);
 
 /// The distinct names of the live processes among `roots` and their descendants, in printable

@@ -67,18 +67,6 @@ std::string rest_of(const Descriptor& file) {
   return text;
 }
 
-/// Reads the kernel's own list of children in one go. None: this kernel does not provide it, or
-/// file descriptors have run out.
-std::optional<std::vector<pid_t>> listed_children(pid_t parent) {
-  const std::string path = proc_path(parent, "task/" + std::to_string(parent) + "/children");
-  const Descriptor list{open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  if (!list.is_open()) return std::nullopt;
-  std::vector<pid_t> found;
-  std::istringstream ids{rest_of(list)};
-  for (pid_t id = 0; ids >> id;) found.push_back(id);
-  return found;
-}
-
 /// A process is alive as long as any of its threads is, even if the main thread has exited.
 bool is_zombie(const Stat& it) { return (it.state == 'Z' || it.state == 'X') && it.threads <= 1; }
 
@@ -167,6 +155,16 @@ std::vector<pid_t> all_processes() { return try_all_processes().value_or(std::ve
 
 std::vector<pid_t> threads_of(pid_t process) {
   return numbers_in(proc_path(process, "task")).value_or(std::vector<pid_t>{});
+}
+
+std::optional<std::vector<pid_t>> listed_children(pid_t thread) {
+  const std::string path = proc_path(thread, "task/" + std::to_string(thread) + "/children");
+  const Descriptor list{open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!list.is_open()) return std::nullopt;
+  std::vector<pid_t> found;
+  std::istringstream ids{rest_of(list)};
+  for (pid_t id = 0; ids >> id;) found.push_back(id);
+  return found;
 }
 
 std::vector<pid_t> children_of(pid_t parent) {

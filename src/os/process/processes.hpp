@@ -66,6 +66,9 @@ struct Stat {
 [[nodiscard]] std::vector<pid_t> children_of(pid_t parent);
 /// Like children_of(), but returns none if we have run out of file descriptors or memory.
 [[nodiscard]] std::optional<std::vector<pid_t>> try_children_of(pid_t parent);
+/// Reads the kernel's own list of a thread's children. None: the thread has exited, this kernel
+/// does not provide the list, or file descriptors have run out.
+[[nodiscard]] std::optional<std::vector<pid_t>> listed_children(pid_t thread);
 
 /// True if a process with the same PID and start time still exists. False: it has been reaped, and
 /// its PID might have been reused.

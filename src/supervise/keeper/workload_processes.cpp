@@ -11,7 +11,7 @@
 
 #include "os/process/check_command.hpp"
 #include "os/process/command_line.hpp"
-#include "os/process/processes.hpp"
+#include "os/process/process_tree.hpp"
 #include "os/process/program.hpp"
 
 namespace duckduckgoose::keeper {
@@ -21,10 +21,7 @@ namespace {
 /// stopped process would never act on the signal, so they are all resumed too.
 void interrupt(pid_t command, int number) {
   constexpr std::size_t processes_max = 1024;
-  std::vector tree{command};
-  for (std::size_t i = 0; i < std::min(tree.size(), processes_max); ++i) {
-    for (const pid_t child : os::children_of(tree[i])) tree.push_back(child);
-  }
+  std::vector<pid_t> tree = os::with_descendants({command}, processes_max);
   std::erase_if(tree, [command](pid_t it) { return getpgid(it) == command; });
   for (const int signal : {number, SIGCONT}) {
     os::Containment::signal(command, signal);

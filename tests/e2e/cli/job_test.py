@@ -221,6 +221,16 @@ class Interruptions(JobTest):
         first.signal(signal.SIGINT)
         self.assertEqual((first.wait(), first.words()), (128 + signal.SIGINT, ""))
 
+    def test_sigint_also_reaches_a_command_that_a_thread_has_started(self) -> None:
+        program = ("import signal, subprocess, sys, threading; "
+                   "signal.signal(signal.SIGINT, lambda *_: None); "
+                   "threading.Thread(target=subprocess.run, args=[sys.argv[1:]]).start()")
+        first = self.invoke(self.a, f"python3 -c '{program}' "
+                                    "setsid sh -c 'echo $$ >pid; exec sleep 1000'; exit 0")
+        self.noted_pid()
+        first.signal(signal.SIGINT)
+        self.assertEqual((first.wait(), first.words()), (128 + signal.SIGINT, ""))
+
     def test_a_handover_or_a_node_restart_does_not_interrupt_a_running_job(self) -> None:
         self.hand_over_to(self.a, self.b)
         first = self.running(self.a)
