@@ -444,7 +444,7 @@ std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
       .results = results, .members = responding_members(results), .goose = find_goose(results)};
   rules::Findings found;
   rules::note_slow_observers(evidence, found);
-  rules::note_lapses(evidence.members, found);
+  rules::note_lapses(evidence, found);
   for (const ProbedNode* const member : evidence.members) {
     for (const wire::Note& it : member->diagnostics.notes) {
       found.add("settings", member->address,

@@ -121,7 +121,7 @@ void find_service_mismatches(const Evidence& it, Findings& found);
 /// been resolved.
 void note_services(const ProbedNodes& members, Findings& found);
 /// Adds a note for each machine on which a service's lease has lapsed in the last day.
-void note_lapses(const ProbedNodes& members, Findings& found);
+void note_lapses(const Evidence& evidence, Findings& found);
 /// Adds a note for each disabled service.
 void note_disabled_services(const ProbeResults& results, Findings& found);
 /// Adds a note for each job whose latest run failed or was missed.
@@ -136,6 +136,14 @@ void find_services_without_spare(const Evidence& it, Findings& found);
 void find_risks(const Evidence& it, Findings& found);
 /// Adds a note for each node that would be a voter if it responded faster.
 void note_slow_observers(const Evidence& it, Findings& found);
+
+/// The election timeout that would have prevented all avoidable `lapses`. 0: there were none.
+[[nodiscard]] Duration promise_for_lapses(const std::vector<wire::Lapse>& lapses);
+/// The longest election timeout that any finding or note calls for. They all advise this value, so
+/// that following one cannot undo another.
+[[nodiscard]] Duration advised_promise(const Evidence& it);
+/// The command that sets advised_promise().
+[[nodiscard]] Remedy raise_promise(const Evidence& it);
 
 }  // namespace rules
 }  // namespace duckduckgoose::cli

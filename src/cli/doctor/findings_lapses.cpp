@@ -10,16 +10,21 @@
 /// The note about services that were stopped only because their leases were not renewed in time.
 namespace duckduckgoose::cli::rules {
 
-void note_lapses(const ProbedNodes& members, Findings& found) {
-  for (const ProbedNode* const member : members) {
+Duration promise_for_lapses(const std::vector<wire::Lapse>& lapses) {
+  Duration needed{0};
+  for (const wire::Lapse& it : lapses)
+    needed = std::max<Duration>(needed, capped_duration(it.needed_promise_ms.value_or(0)));
+  return needed;
+}
+
+void note_lapses(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     const std::vector<wire::Lapse>& lapses = member->diagnostics.lapses;
     if (lapses.empty()) continue;
     const wire::Lapse& last = lapses.back();
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
     std::set<std::string> services;  // Those that the latest disturbance stopped.
-    Duration needed{0};
     for (const wire::Lapse& it : lapses) {
-      needed = std::max<Duration>(needed, capped_duration(it.needed_promise_ms.value_or(0)));
       if (last.at - it.at < promise) services.insert(it.name);
     }
     const auto offset =
@@ -33,11 +38,11 @@ void note_lapses(const ProbedNodes& members, Findings& found) {
     Remedy remedy;
     if (last.gap_ms && !last.needed_promise_ms) {
       text += "; no election timeout would have been long enough";
-    } else if (needed > promise) {
-      remedy = {"duckduckgoose set promise " + wire::to_text(needed)};
+    } else if (promise_for_lapses(lapses) > promise) {
+      remedy = raise_promise(evidence);
       text += fmt::format(
           "; to ride out such disturbances, run `{}`, but a failover then takes {} instead of {}",
-          *remedy.command, wire::format_duration(names::grant_length(needed)),
+          *remedy.command, wire::format_duration(names::grant_length(advised_promise(evidence))),
           wire::format_duration(names::grant_length(promise)));
     } else if (last.needed_promise_ms) {
       text += "; the current election timeout should be long enough";

@@ -55,20 +55,16 @@ Duration promise_for(const Evidence& it, Duration round_trip) {
   return std::min((wanted + step - Duration{1}) / step * step, longest);
 }
 
-/// The election timeout that suits the slowest of the goose's slow observers. 0: there is none.
-Duration promise_for_observers(const Evidence& it, const ProbedNode& goose) {
-  Duration slowest{0};
-  for (const wire::RoundTrip& trip : goose.diagnostics.slow_observers)
-    slowest = std::max(slowest, trip.took);
-  return promise_for(it, slowest);
+/// True if some election timeout that this cluster can use would let such a slow node vote.
+bool could_vote(const Evidence& it, Duration round_trip) {
+  return round_trip < membership::promote_within(longest_promise(it));
 }
 
-/// Only the goose measures round trips. All findings get the same command, so that running one
-/// cannot undo another.
-void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& found) {
+/// The address and round trip of each slow voter. Only the goose measures round trips.
+std::vector<std::pair<std::string, Duration>> slow_voters(const Evidence& it,
+                                                          const ProbedNode& goose) {
   const Duration promise = capped_duration(goose.status->promise_ms.value_or(0));
   std::vector<std::pair<std::string, Duration>> slow;
-  Duration needed = promise_for_observers(it, goose);
   for (const auto& [voter, took] : goose.diagnostics.round_trips) {
     const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
     if (at == it.results.nodes.end() || took < promise / 10) continue;
@@ -76,17 +72,21 @@ void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& fou
     const wire::MemberStatus* const listed = goose.status->find(voter);
     if (at->error_kind && (listed == nullptr || !listed->connected)) continue;
     slow.emplace_back(at->address, took);
-    needed = std::max(needed, promise_for(it, took));
   }
-  for (const auto& [address, took] : slow) {
+  return slow;
+}
+
+void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& found) {
+  const Duration promise = capped_duration(goose.status->promise_ms.value_or(0));
+  for (const auto& [address, took] : slow_voters(it, goose)) {
     std::string text = "took " + wire::format_duration(took) +
                        " to respond to the goose: its machine or the network is slow";
     const auto host = remote_host(address);
     Remedy remedy = host ? Remedy{"ping " + *host} : Remedy{};
-    if (needed > promise) {
+    if (promise_for(it, took) > promise) {
       if (host) text += " (try `ping " + *host + "`)";
       text += "; if that persists, raise the election timeout while there is still a goose";
-      remedy = {"duckduckgoose set promise " + wire::to_text(needed)};
+      remedy = raise_promise(it);
     }
     found.add("slow_answers", address, text, remedy);
   }
@@ -136,19 +136,23 @@ void find_full_disks(const Evidence& it, Findings& found) {
   }
 }
 
-void find_short_lease(const Evidence& it, Findings& found) {
-  if (!it.goose || it.goose->status == nullptr) return;
+/// The election timeout that a goose needs after it has nearly lost its lease. None: it has not.
+std::optional<Duration> promise_for_short_lease(const Evidence& it) {
+  if (!it.goose || it.goose->status == nullptr) return std::nullopt;
   const wire::Status& status = *it.goose->status;
   constexpr std::uint64_t percent_min = 30;
   // A slack of 0 means that the goose lost its lease, and the history says why. The usual cause is
   // a partition, in which case a longer election timeout would only slow down the next failover.
-  if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return;
-  if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
-  const Duration promise = capped_duration(*status.promise_ms);
-  const Duration longer = std::min(2 * promise, longest_promise(it));
-  const std::string command =
-      "duckduckgoose set promise " + std::to_string(longer / std::chrono::milliseconds{1}) + "ms";
-  const bool can_increase = longer > promise;
+  if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return std::nullopt;
+  if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return std::nullopt;
+  return std::min<Duration>(2 * capped_duration(*status.promise_ms), longest_promise(it));
+}
+
+void find_short_lease(const Evidence& it, Findings& found) {
+  const auto needed = promise_for_short_lease(it);
+  if (!needed) return;
+  const wire::Status& status = *it.goose->status;
+  const bool can_increase = *needed > capped_duration(*status.promise_ms);
   const std::string current = duration_text(*status.promise_ms);
   const std::string advice =
       can_increase
@@ -158,7 +162,7 @@ void find_short_lease(const Evidence& it, Findings& found) {
   found.add("short_lease", it.goose->name,
             "nearly lost its lease in the last hour: it renewed the lease only " +
                 duration_text(*status.lease_slack_ms) + " before expiry; " + advice,
-            can_increase ? Remedy{command} : Remedy{});
+            can_increase ? raise_promise(it) : Remedy{});
 }
 
 void find_fatal_host(const Evidence& it, Findings& found) {
@@ -283,6 +287,23 @@ void find_wiped_voters(const Evidence& it, Findings& found) {
 
 }  // namespace
 
+Duration advised_promise(const Evidence& it) {
+  Duration advised = promise_for_short_lease(it).value_or(Duration{0});
+  for (const ProbedNode* const member : it.members) {
+    advised = std::max(advised, promise_for_lapses(member->diagnostics.lapses));
+    for (const auto& [address, took] : slow_voters(it, *member))
+      advised = std::max(advised, promise_for(it, took));
+    for (const auto& [id, took] : member->diagnostics.slow_observers) {
+      if (could_vote(it, took)) advised = std::max(advised, promise_for(it, took));
+    }
+  }
+  return advised;
+}
+
+Remedy raise_promise(const Evidence& it) {
+  return {"duckduckgoose set promise " + wire::to_text(advised_promise(it))};
+}
+
 void find_risks(const Evidence& it, Findings& found) {
   for (const auto rule : {find_wiped_voters, find_full_disks, find_slow, find_short_lease,
                           find_fatal_host, find_old_versions, find_other_jobs, find_wrong_clocks}) {
@@ -293,20 +314,19 @@ void find_risks(const Evidence& it, Findings& found) {
 void note_slow_observers(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
-    const Duration needed = promise_for_observers(it, *member);
     for (const auto& [id, took] : member->diagnostics.slow_observers) {
       std::string text = "does not vote because it takes " + wire::format_duration(took) +
                          " to respond to the goose, and a new voter must respond within " +
                          wire::format_duration(membership::promote_within(promise));
       Remedy remedy;
-      if (took < membership::promote_within(needed)) {
-        remedy.command = "duckduckgoose set promise " + wire::to_text(needed);
+      if (could_vote(it, took)) {
+        remedy = raise_promise(it);
         text += "; to let it vote, run `" + *remedy.command + "`";
       } else {
         text +=
             "; it needs a faster connection, because this cluster's election timeout cannot "
             "exceed " +
-            wire::to_text(needed);
+            wire::to_text(longest_promise(it));
       }
       const wire::MemberStatus* const listed = member->status->find(id);
       found.add("slow_observer", listed != nullptr ? listed->address : wire::short_id(id), text,

@@ -76,7 +76,7 @@ TEST(ShortLease, gets_no_election_timeout_that_the_cluster_would_refuse) {
   wire::Status& goose = *results.nodes[1].status;
   goose.lease_slack_ms = 500;
   goose.promise_ms = 4000;
-  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "5000ms"));
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "5s"));
   goose.promise_ms = 5000;
   EXPECT_THAT(commands_in(results), ElementsAre(""));
 }
@@ -116,6 +116,42 @@ TEST(SlowObserver, gets_no_command_if_the_longest_election_timeout_would_not_hel
   results.nodes[1].diagnostics.slow_observers = {{c, 1s}};
   EXPECT_THAT(collect_notes(results).at(0).what, testing::EndsWith("cannot exceed 5s"));
   EXPECT_EQ(collect_notes(results).at(0).command, std::nullopt);
+}
+
+/// A report in which a short lease, a slow voter, a slow observer and a lapse all give advice.
+class TimeoutAdvice : public testing::Test {
+ protected:
+  TimeoutAdvice() {
+    goose.status->lease_slack_ms = 100;
+    goose.diagnostics.round_trips = {{a, 100ms}};
+    goose.diagnostics.slow_observers = {{c, 250ms}};
+    lapses = {{"web", Token{2}, wire::WallTime{}, 2100, 2000}};
+  }
+  void expect_advice(const std::string& value, std::size_t times) const {
+    std::vector<std::string> commands = commands_in(results);
+    for (const wire::Finding& it : collect_notes(results)) {
+      if (it.command) commands.push_back(*it.command);
+    }
+    EXPECT_EQ(commands, std::vector(times, set_promise + value));
+  }
+
+  ProbeResults results = test::three_nodes();
+  ProbedNode& goose = results.nodes[1];
+  std::vector<wire::Lapse>& lapses = results.nodes[0].diagnostics.lapses;
+};
+
+TEST_F(TimeoutAdvice, is_the_longest_that_any_finding_or_note_needs) {
+  expect_advice("3s", 4);
+  lapses.back().needed_promise_ms = 4000;
+  expect_advice("4s", 4);
+  goose.diagnostics.round_trips = {{a, 400ms}};
+  expect_advice("5s", 4);
+  EXPECT_THAT(collect_notes(results).at(1).what, testing::HasSubstr("then takes 10 s"));
+}
+
+TEST_F(TimeoutAdvice, ignores_an_observer_that_is_too_slow_for_any_election_timeout) {
+  goose.diagnostics.slow_observers = {{c, 20s}};
+  expect_advice("2s", 3);
 }
 
 }  // namespace

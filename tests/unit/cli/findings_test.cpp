@@ -167,7 +167,7 @@ const std::vector<Trouble> troubles{
     {"short_lease", [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.lease_slack_ms = 299; },
      "short_lease: b:4001 nearly lost its lease in the last hour: it renewed the lease only 299 ms "
      "before expiry; increase the election timeout (currently 1.0 s) $ duckduckgoose set promise "
-     "2000ms"},
+     "2s"},
     {"fatal_host",
      [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::CriticalHost{"rack1", 2}; },
      "fatal_host: rack1 hosts 2 of the 3 voters, so losing it means losing quorum; start a node on "
