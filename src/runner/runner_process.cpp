@@ -38,7 +38,7 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                      return keeper::Beat{
                          .promise = lease_source_->promise(),
                          .lease_end = lease ? std::optional{lease->until} : std::nullopt,
-                         .is_runner = !settings_.external_store};
+                         .is_granted_by_goose = !settings_.external_store};
                    },
                .on_stop = [this] { stop(); },
                .on_workload_message =

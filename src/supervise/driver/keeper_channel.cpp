@@ -74,8 +74,8 @@ void KeeperChannel::publish_liveness(const keeper::Beat& beat) {
   if (beat.lease_end) share_lease(now, *beat.lease_end);
   check_keeper(now, beat);
   const bool polls_often = is_goose_ || is_silent_;
-  const auto interval =
-      beat.is_runner && !is_silent_ ? keeper::runner_beat_interval : keeper::beat_interval;
+  const auto interval = beat.is_granted_by_goose && !is_silent_ ? keeper::runner_beat_interval
+                                                                : keeper::beat_interval;
   const Duration delay = polls_often ? interval(promise_) : keeper::duck_beat_interval;
   timer_at_ = now + delay;
   keep_alive_after_ = now + delay / 2;
@@ -113,7 +113,7 @@ void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
     heard_at_ = now;
     // The keeper is not sampled while it is expected to sleep. That time must not count, because
     // the keeper might have been waiting for a CPU instead.
-    const bool sleeps_long = beat.is_runner && beat.lease_end;
+    const bool sleeps_long = beat.is_granted_by_goose && beat.lease_end;
     sleeps_until_ = sleeps_long ? now + keeper::runner_poll_interval(beat.promise) : now;
     silence_.emplace(sleeps_until_);
     if (!std::exchange(is_silent_, false)) return;

@@ -28,7 +28,7 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  const Duration timeout = hang_timeout(last->promise, last->is_runner);
+  const Duration timeout = hang_timeout(last->promise, last->is_granted_by_goose);
   return "; the timeout for a response is only " + to_text(timeout) +
          "; to allow more time, increase the election timeout (currently " +
          to_text(last->promise) + ") with `duckduckgoose set promise`";
@@ -66,7 +66,7 @@ void Keeper::run_once() {
 /// A runner whose next sign of life is not due yet is expected to be asleep, so reading its state
 /// from /proc would only waste CPU.
 bool Keeper::is_runner_on_time() {
-  if (!last_beat_ || !last_beat_->is_runner) return false;
+  if (!last_beat_ || !last_beat_->is_granted_by_goose) return false;
   const Instant alive_at = os::Liveness::get(host_.liveness().goose_alive_at);
   return host_.now() < alive_at + runner_beat_interval(last_beat_->promise);
 }
@@ -114,7 +114,7 @@ std::optional<Instant> Keeper::read_liveness() {
   inspector_.set_baseline();
   const Instant lease_end = os::Liveness::get(liveness.lease_end);
   if (last_beat_ && last_beat_->lease_end) {
-    on(Beat{last_beat_->promise, lease_end, at, last_beat_->is_runner});
+    on(Beat{last_beat_->promise, lease_end, at, last_beat_->is_granted_by_goose});
   }
   return lease_end;
 }
@@ -258,8 +258,8 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
     const bool was_killed = exit_code == exit_code::signalled + SIGKILL;
     const bool left_orphans = workload_processes_->kill_group(node_) && !was_killed;
     ProgramExited exit{kind, exit_code, left_orphans};
-    exit.was_unplugged =
-        exit_code != 0 && last_beat_ && last_beat_->is_runner && vip_holder_->is_unplugged();
+    exit.was_unplugged = exit_code != 0 && last_beat_ && last_beat_->is_granted_by_goose &&
+                         vip_holder_->is_unplugged();
     return host_.notify(exit);
   }
   // The node must learn of the command's exit, so don't let a hook's exit overwrite that report.
@@ -400,7 +400,7 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
   };
   also_at(service_manager_.wake_at());
   if (vip_holder_) also_at(vip_holder_->wake_at());
-  if (has_kernel_deadline_ && core_.has_work() && last_beat_ && last_beat_->is_runner)
+  if (has_kernel_deadline_ && core_.has_work() && last_beat_ && last_beat_->is_granted_by_goose)
     also_at(host_.now() + poll_interval(last_beat_->promise));
   if (is_killing()) also_at(host_.now() + kill_poll_interval(failed_kills_));
   if (!is_killing()) also_at(standby_kill_at_);

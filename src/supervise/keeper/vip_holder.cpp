@@ -136,7 +136,7 @@ bool VipHolder::awaits_links(const Beat& beat, Instant now) {
       links_[i].begin_turn(addresses_[i], now, cache);
     }
   }
-  const bool can_wait = beat.is_runner || !has_health_check_;
+  const bool can_wait = beat.is_granted_by_goose || !has_health_check_;
   return can_wait && std::ranges::all_of(links_, &VipLink::is_withheld);
 }
 

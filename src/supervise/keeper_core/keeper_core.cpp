@@ -31,7 +31,7 @@ void KeeperCore::on(const Beat& beat) {
   // not undo the restart of the measurement in step().
   const Instant measured_since = silence_ ? silence_->started_at() : at;
   silence_.emplace(std::max(at, measured_since));
-  if (beat.is_runner) runner_due_at_ = at + runner_beat_interval(beat.promise);
+  if (beat.is_granted_by_goose) runner_due_at_ = at + runner_beat_interval(beat.promise);
   is_saving_ = false;
   promise_ = beat.promise;
   grace_ = std::min(grace_, grace_max(promise_));

@@ -21,9 +21,10 @@ struct Beat {
   /// When the node's lease expires, as far as the node knows. None: the node is not the goose.
   std::optional<Instant> lease_end{};
   Instant at{};  ///< When the beat was sent. Instant{}: use its arrival time.
-  /// The sender is a service's runner. A machine can have hundreds of those, so a runner and its
-  /// keeper check on each other less often than a goose and its keeper do.
-  bool is_runner = false;
+  /// The sender is a runner that gets its lease from the goose, rather than a node or a runner with
+  /// an external store. A machine can have hundreds of those, so such a runner and its keeper check
+  /// on each other less often. They also rely on the goose to move the service off a dead link.
+  bool is_granted_by_goose = false;
 };
 /// The node is about to write its state file, and sends nothing until the write completes. For
 /// `lease_end`, see Beat.
@@ -134,8 +135,8 @@ inline constexpr Duration duck_beat_interval = std::chrono::seconds{2};
   return 2 * leader_hang_timeout(promise);
 }
 /// The timeout for a process that holds a lease, which is either a runner or the goose.
-[[nodiscard]] constexpr Duration hang_timeout(Duration promise, bool is_runner) {
-  return is_runner ? runner_hang_timeout(promise) : leader_hang_timeout(promise);
+[[nodiscard]] constexpr Duration hang_timeout(Duration promise, bool is_granted_by_goose) {
+  return is_granted_by_goose ? runner_hang_timeout(promise) : leader_hang_timeout(promise);
 }
 /// The keeper kills a duck that has been silent for this long, as measured by Silence. The timeout
 /// is long because a silent duck does no harm. It also applies to a node that is saving: if the

@@ -224,7 +224,7 @@ TEST_F(OneMachine, runner_gives_its_keeper_the_full_timeout_after_the_keeper_is_
       loop,
       keeper,
       liveness,
-      {.beat = [&] { return keeper::Beat{.lease_end = began + 2s, .is_runner = true}; },
+      {.beat = [&] { return keeper::Beat{.lease_end = began + 2s, .is_granted_by_goose = true}; },
        .on_stop = {},
        .on_workload_message = {},
        .on_silent = [] {},

@@ -306,7 +306,7 @@ TEST(KeeperOfStandby, kills_a_command_that_ignores_sigterm_after_the_node_exits)
 TEST(Keeper, of_a_runner_sleeps_longer_unless_it_has_a_virtual_ip_to_renew) {
   const auto sleep_with = [](const std::vector<os::VirtualAddress>& addresses) {
     Scene scene{{"command"}, {}, addresses};
-    scene.hear({Beat{.lease_end = scene.now() + 2s, .is_runner = true}, BeginWork{}});
+    scene.hear({Beat{.lease_end = scene.now() + 2s, .is_granted_by_goose = true}, BeginWork{}});
     return scene.next_wakeup.value() - scene.now();
   };
   EXPECT_EQ(sleep_with({}), 250ms);
@@ -315,24 +315,26 @@ TEST(Keeper, of_a_runner_sleeps_longer_unless_it_has_a_virtual_ip_to_renew) {
 
 // The goose moves a service away from a dead link, but only its own health check moves the goose.
 TEST(Keeper, blames_a_failed_health_check_on_a_dead_link_only_for_a_runner) {
-  for (const bool is_runner : {true, false}) {
+  for (const bool is_granted_by_goose : {true, false}) {
     Scene scene{{"command"}, {}, {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = true}}};
     scene.let_hooks({.runs_for = 1ms, .exit_code = 1}, {});
     scene.all_addresses().links_down = {0};
-    scene.hear({Beat{.promise = 1s, .lease_end = scene.now() + 900ms, .is_runner = is_runner},
+    scene.hear({Beat{.promise = 1s,
+                     .lease_end = scene.now() + 900ms,
+                     .is_granted_by_goose = is_granted_by_goose},
                 BeginWork{}, TakeAddresses{}});
     scene.go_on_for(10ms);
     scene.all_addresses().remove(0, "10.0.0.5");
     scene.hear({StartProgram{ProgramKind::health}});
     scene.go_on_for(10ms);
     ASSERT_THAT(scene.exits, ElementsAre(ProgramKind::health));
-    EXPECT_EQ(scene.last_exit.was_unplugged, is_runner);
+    EXPECT_EQ(scene.last_exit.was_unplugged, is_granted_by_goose);
   }
 }
 
 TEST(Keeper, of_a_runner_still_sleeps_longer_after_a_renewal_through_shared_memory) {
   Scene scene{{"command"}};
-  scene.hear({Beat{.lease_end = scene.now() + 2s, .is_runner = true}, BeginWork{}});
+  scene.hear({Beat{.lease_end = scene.now() + 2s, .is_granted_by_goose = true}, BeginWork{}});
   const Instant renewed_at = scene.now() + 200ms;
   os::Liveness::set(scene.shared.lease_end, renewed_at + 2s);
   os::Liveness::set(scene.shared.goose_alive_at, renewed_at);
@@ -342,7 +344,8 @@ TEST(Keeper, of_a_runner_still_sleeps_longer_after_a_renewal_through_shared_memo
 
 TEST(Keeper, does_not_kill_a_runner_that_is_late_because_it_is_waiting_for_its_disk) {
   Scene scene{{"command"}};
-  scene.hear({Beat{.lease_end = scene.now() + 2s, .is_runner = true}, Proof{"", "", {{}, {}}}});
+  scene.hear(
+      {Beat{.lease_end = scene.now() + 2s, .is_granted_by_goose = true}, Proof{"", "", {{}, {}}}});
   scene.block_node_for(1s);
   scene.go_on_for(900ms);
   EXPECT_THAT(scene.errors, IsEmpty());

@@ -63,7 +63,9 @@ struct AddressesOfKeeper : ::testing::Test {
                                   Duration promise = 1s) {
     world.run_until(began + at);
     clock.time = began + at;
-    const Beat beat{.promise = promise, .lease_end = clock.time + left, .is_runner = is_runner};
+    const Beat beat{.promise = promise,
+                    .lease_end = clock.time + left,
+                    .is_granted_by_goose = is_granted_by_goose};
     bool ok = false;
     world.call(keeper, [&] { ok = addresses.maintain(beat).has_value(); });
     return ok;
@@ -75,7 +77,7 @@ struct AddressesOfKeeper : ::testing::Test {
   fake::World world{1};
   fake::ProcessId keeper = world.visit(0, [this] { return world.begin_process(); });
   Clock clock{};
-  bool is_runner = false;
+  bool is_granted_by_goose = false;
   const Instant began = world.now();
   std::vector<bool> had_it{};
   std::function<void()> on_change{};

@@ -151,7 +151,7 @@ TEST_F(ManagedLink, delays_a_turn_until_it_is_configured) {
 
 TEST_F(ManagedLink, delays_the_turn_of_a_service_even_if_it_has_a_health_check) {
   settings.health_check = "true";
-  is_runner = true;
+  is_granted_by_goose = true;
   begin_turn_without_link();
   EXPECT_FALSE(holder->has_addresses());
 }

@@ -170,7 +170,7 @@ TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_node) 
 }
 
 Beat as_runner(Duration lease_end) {
-  return {.promise = promise, .lease_end = at(lease_end), .is_runner = true};
+  return {.promise = promise, .lease_end = at(lease_end), .is_granted_by_goose = true};
 }
 
 TEST(KeeperCore, polls_a_runner_rarely_until_it_is_late_and_kills_it_after_half_a_promise) {
@@ -200,10 +200,10 @@ TEST(KeeperCore, does_not_count_a_pause_that_follows_an_unread_sign_of_life) {
     Scene keeper = with_two_other_voters();
     keeper.give(100ms, beat);
     beat.at = at(150ms);
-    const Duration end = beat.is_runner ? 660ms : 410ms;  // just after the hang timeout
+    const Duration end = beat.is_granted_by_goose ? 660ms : 410ms;  // just after the hang timeout
     EXPECT_EQ(keeper.give_alone(end, beat), "");
     EXPECT_EQ(keeper.give_alone(end, Tick{}), "");
-    EXPECT_EQ(keeper.run(4s), beat.is_runner ? "[1160] kill node" : "[660] kill node");
+    EXPECT_EQ(keeper.run(4s), beat.is_granted_by_goose ? "[1160] kill node" : "[660] kill node");
   }
 }
 
