@@ -189,29 +189,41 @@ template <>
 struct JsonMapping<names::RunnerRequest> {
   using Shape = RunnerRequestJson;
   static Shape to_shape(const names::RunnerRequest& it) {
-    return {it.number,
-            state_to_send(it.is, it.last_resort),
-            it.token,
-            it.cluster_id,
-            holds_name(it.is) ? std::optional{it.left} : std::nullopt,
-            it.frees_vip,
-            it.stop,
-            it.failed,
-            it.blocks,
-            it.link,
-            it.last_resort,
-            it.lapsed,
-            it.flaky,
-            it.unchecked,
-            it.repeat,
-            it.dampened};
+    return {.number = it.number,
+            .is = state_to_send(it.is, it.last_resort),
+            .token = it.token,
+            .cluster_id = it.cluster_id,
+            .left_us = holds_name(it.is) ? std::optional{it.left} : std::nullopt,
+            .frees_vip = it.frees_vip,
+            .stop = it.stop,
+            .failed = it.failed,
+            .blocks = it.blocks,
+            .link = it.link,
+            .last_resort = it.last_resort,
+            .lapsed_us = it.lapsed,
+            .flaky = it.flaky,
+            .unchecked = it.unchecked,
+            .repeat = it.repeat,
+            .dampened = it.dampened};
   }
   static names::RunnerRequest from_shape(const Shape& shape) {
     const Duration left = holds_name(shape.is) ? *shape.left_us : Duration{0};
-    names::RunnerRequest request{shape.number, shape.is,        shape.token,       shape.cluster_id,
-                                 left,         shape.frees_vip, shape.stop,        shape.failed,
-                                 shape.blocks, shape.link,      shape.last_resort, shape.lapsed_us,
-                                 shape.flaky,  shape.unchecked, shape.repeat,      shape.dampened};
+    names::RunnerRequest request{.number = shape.number,
+                                 .is = shape.is,
+                                 .token = shape.token,
+                                 .cluster_id = shape.cluster_id,
+                                 .left = left,
+                                 .frees_vip = shape.frees_vip,
+                                 .stop = shape.stop,
+                                 .failed = shape.failed,
+                                 .blocks = shape.blocks,
+                                 .link = shape.link,
+                                 .last_resort = shape.last_resort,
+                                 .lapsed = shape.lapsed_us,
+                                 .flaky = shape.flaky,
+                                 .unchecked = shape.unchecked,
+                                 .repeat = shape.repeat,
+                                 .dampened = shape.dampened};
     decode_last_resort(request);
     return request;
   }
@@ -221,36 +233,36 @@ template <>
 struct JsonMapping<names::RunnerResponse> {
   using Shape = RunnerResponseJson;
   static Shape to_shape(const names::RunnerResponse& it) {
-    return {it.number,
-            it.token,
-            it.token ? std::optional{it.lasts} : std::nullopt,
-            it.token ? std::optional{it.promise} : std::nullopt,
-            it.cluster_id,
-            it.late,
-            it.end,
-            it.goose,
-            it.why,
-            it.disabled,
-            it.conflict,
-            it.superseded,
-            it.vip_refused,
-            it.after_lapse};
+    return {.number = it.number,
+            .token = it.token,
+            .lasts_us = it.token ? std::optional{it.lasts} : std::nullopt,
+            .promise_us = it.token ? std::optional{it.promise} : std::nullopt,
+            .cluster_id = it.cluster_id,
+            .late = it.late,
+            .end = it.end,
+            .goose = it.goose,
+            .why = it.why,
+            .disabled = it.disabled,
+            .conflict = it.conflict,
+            .superseded = it.superseded,
+            .vip_refused = it.vip_refused,
+            .after_lapse = it.after_lapse};
   }
   static names::RunnerResponse from_shape(const Shape& shape) {
-    return {shape.number,
-            shape.token,
-            shape.lasts_us.value_or(Duration{0}),
-            shape.promise_us.value_or(Duration{0}),
-            shape.cluster_id,
-            shape.late,
-            shape.end,
-            shape.goose,
-            shape.why,
-            shape.disabled,
-            shape.conflict,
-            shape.superseded,
-            shape.vip_refused,
-            shape.after_lapse};
+    return {.number = shape.number,
+            .token = shape.token,
+            .lasts = shape.lasts_us.value_or(Duration{0}),
+            .promise = shape.promise_us.value_or(Duration{0}),
+            .cluster_id = shape.cluster_id,
+            .late = shape.late,
+            .end = shape.end,
+            .goose = shape.goose,
+            .why = shape.why,
+            .disabled = shape.disabled,
+            .conflict = shape.conflict,
+            .superseded = shape.superseded,
+            .vip_refused = shape.vip_refused,
+            .after_lapse = shape.after_lapse};
   }
 };
 
