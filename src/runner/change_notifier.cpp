@@ -11,8 +11,8 @@ void ChangeNotifier::update() {
   const StateFacts current = facts_();
   const std::vector<StateChange> changes = change_filter_.step(now, current);
   for (const auto& [state, cause] : repeat_filter_.step(now, current, changes)) {
-    if (settings_.on_change({"DUCK_NAME=" + settings_.name, "DUCK_STATE=" + std::string{state},
-                             "DUCK_CAUSE=" + cause}))
+    if (settings_.on_change({"DUCK_NAME=" + settings_.name,
+                             "DUCK_STATE=" + std::string{enum_name(state)}, "DUCK_CAUSE=" + cause}))
       continue;
     log_.repeat(
         LogLevel::warn, "hook", "on-change hook",

@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <optional>
-#include <string_view>
 #include <vector>
 
 #include "runner/state_changes.hpp"
@@ -47,10 +46,11 @@ class RepeatFilter {
   void report(const StateChange& change);
 
   Series series_;
-  StateChange current_{"ready", {}};     ///< The latest change, whether or not it was reported.
-  std::string_view reported_ = "ready";  ///< The state in the latest call of the hook.
-  std::optional<Instant> wake_at_;       ///< When `current_` settles. None: it has settled.
-  std::vector<StateChange> calls_;       ///< The result of the step in progress.
+  StateChange current_{HookState::ready,
+                       {}};                ///< The latest change, whether or not it was reported.
+  HookState reported_ = HookState::ready;  ///< The state in the latest call of the hook.
+  std::optional<Instant> wake_at_;         ///< When `current_` settles. None: it has settled.
+  std::vector<StateChange> calls_;         ///< The result of the step in progress.
 };
 
 }  // namespace duckduckgoose::runner

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,9 +10,13 @@
 
 namespace duckduckgoose::runner {
 
+/// The state that a service's on-change hook receives in DUCK_STATE.
+enum class HookState : std::uint8_t { running, failed, stopped, unready, ready };
+[[nodiscard]] std::string_view enum_name(HookState state);
+
 /// One call of a service's on-change hook.
 struct StateChange {
-  std::string_view state;  ///< "running", "failed", "stopped", "unready" or "ready".
+  HookState state = HookState::ready;
   std::string cause;
   bool operator==(const StateChange&) const = default;
 };
@@ -41,7 +46,7 @@ class StateChangeFilter {
   [[nodiscard]] std::optional<Instant> wake_at() const { return wake_at_; }
 
  private:
-  std::string_view state_ = "ready";  ///< The state in the last change.
+  HookState state_ = HookState::ready;  ///< The state in the last change.
   /// The cause of the stop, which is no longer known once the lease has ended.
   std::string stop_cause_;
   std::optional<std::string> pending_cause_;  ///< The provisional cause of a delayed `running`.

@@ -15,22 +15,22 @@ class RepeatedFailure : public ::testing::Test {
     facts.stable_at = now + 10s;
     std::string states;
     for (const StateChange& it : filter.step(now, facts, changes)) {
-      states += std::string{it.state} + " ";
+      states += std::string{enum_name(it.state)} + " ";
       last_cause = it.cause;
     }
     return states;
   }
   /// A round of one minute, in which the command exits just after it starts.
   std::string round(const std::string& cause = "exit code 1") {
-    std::string states = step({started, {"failed", cause}, left, standing_aside});
+    std::string states = step({started, {HookState::failed, cause}, left, standing_aside});
     return states + step({back}, 59s);
   }
 
-  const StateChange started{"running", "moved"};
-  const StateChange crashed{"failed", "exit code 1"};
-  const StateChange left{"stopped", "it has failed"};
-  const StateChange standing_aside{"unready", "it has failed"};
-  const StateChange back{"ready", ""};
+  const StateChange started{HookState::running, "moved"};
+  const StateChange crashed{HookState::failed, "exit code 1"};
+  const StateChange left{HookState::stopped, "it has failed"};
+  const StateChange standing_aside{HookState::unready, "it has failed"};
+  const StateChange back{HookState::ready, ""};
   const std::string whole_round = "running failed stopped unready ready ";
   RepeatFilter filter;
   StateFacts facts;
@@ -60,13 +60,17 @@ TEST_F(RepeatedFailure, does_not_hide_a_different_failure) {
 TEST_F(RepeatedFailure, is_recognised_even_if_the_move_has_a_different_cause) {
   facts.has_failed_over = true;
   EXPECT_EQ(round(), whole_round);
-  EXPECT_EQ(step({crashed, {"stopped", "moved"}, {"unready", "its check failed"}, back}), "");
+  EXPECT_EQ(
+      step(
+          {crashed, {HookState::stopped, "moved"}, {HookState::unready, "its check failed"}, back}),
+      "");
 }
 
 TEST_F(RepeatedFailure, does_not_delay_unrelated_changes) {
   round();
-  for (int i = 0; i < 2; ++i) EXPECT_EQ(step({{"unready", "no quorum"}, back}), "unready ready ");
-  EXPECT_EQ(step({crashed, {"stopped", "disabled"}}), "stopped ");
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(step({{HookState::unready, "no quorum"}, back}), "unready ready ");
+  EXPECT_EQ(step({crashed, {HookState::stopped, "disabled"}}), "stopped ");
 }
 
 TEST_F(RepeatedFailure, ends_when_the_service_has_been_up_for_10_s) {

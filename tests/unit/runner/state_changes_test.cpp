@@ -15,7 +15,7 @@ class Notifications : public ::testing::Test {
     now += later;
     std::string calls;
     for (const StateChange& it : changes.step(now, facts)) {
-      calls += (calls.empty() ? "" : "; ") + std::string{it.state} + ": " + it.cause;
+      calls += (calls.empty() ? "" : "; ") + std::string{enum_name(it.state)} + ": " + it.cause;
     }
     return calls;
   }
