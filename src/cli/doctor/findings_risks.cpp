@@ -192,10 +192,10 @@ std::vector<int> numbers_in(std::string_view version) {
 
 void find_old_versions(const Evidence& it, Findings& found) {
   if (it.members.empty()) return;
-  const auto resolve_host = [](const ProbedNode* member) {
+  const auto version_of = [](const ProbedNode* member) {
     return numbers_in(member->status->version);
   };
-  const ProbedNode* const newest = *std::ranges::max_element(it.members, {}, resolve_host);
+  const ProbedNode* const newest = *std::ranges::max_element(it.members, {}, version_of);
   for (const ProbedNode* const member : it.members) {
     if (member->status->version == newest->status->version) continue;
     found.add(
