@@ -8,6 +8,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/fingerprint.hpp"
 #include "config/option.hpp"
 #include "wire/input.hpp"
 #include "wire/runner_status.hpp"
@@ -42,7 +43,7 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 std::vector<std::string> fingerprints_of(const ParsedWorkload& work, const std::string& program,
                                          const std::set<std::string>& sharing) {
-  std::vector<std::string> fingerprints{"kind=" + kind_of(work)};
+  std::vector<std::string> fingerprints{fingerprint::make(fingerprint::kind, kind_of(work))};
   const auto add = [&fingerprints](std::string_view key, const std::string& text) {
     std::vector<std::string> words;
     std::istringstream blanks_apart{text};
@@ -62,12 +63,13 @@ std::vector<std::string> fingerprints_of(const ParsedWorkload& work, const std::
   // Nodes read these fingerprints, so they are not hashed.
   if (!work.expects_spare) fingerprints.emplace_back(wire::no_spare_fingerprint);
   if (work.takeover_delay > Duration{0}) {
-    fingerprints.push_back("delay=" + duckduckgoose::to_text(work.takeover_delay));
+    fingerprints.push_back(
+        fingerprint::make(fingerprint::delay, duckduckgoose::to_text(work.takeover_delay)));
   }
   for (const auto& it : work.programs.addresses)
-    fingerprints.push_back("vip=" + canonical_text(it));
+    fingerprints.push_back(fingerprint::make(fingerprint::vip, canonical_text(it)));
   for (const std::string& it : sharing | std::views::take(sharing_services_max)) {
-    fingerprints.push_back("shares=" + it);
+    fingerprints.push_back(fingerprint::make(fingerprint::shares, it));
   }
   std::ranges::sort(fingerprints);
   fingerprints.erase(std::ranges::unique(fingerprints).begin(), fingerprints.end());

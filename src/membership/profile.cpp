@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "base/fingerprint.hpp"
+
 namespace duckduckgoose::membership {
 
 namespace {
@@ -16,11 +18,10 @@ constexpr std::string_view cordon_feature = "cordoned";
 constexpr std::string_view frees_vip_feature = "frees_vip";
 /// The features that describe work. Older versions announce only the first two.
 constexpr std::string_view command_feature = "command";
-constexpr std::string_view vip_feature = "vip=";
 constexpr std::string_view hook_features = "on_";
 
 bool is_work(std::string_view feature) {
-  return feature == command_feature || feature.starts_with(vip_feature) ||
+  return feature == command_feature || feature.starts_with(fingerprint::vip) ||
          feature.starts_with(hook_features);
 }
 
@@ -107,7 +108,7 @@ bool might_keep_vip(const Configuration& config, const Profiles& profiles, NodeI
   const auto is_unknown = [&](const Member& it) { return !profiles.contains(it.id); };
   const auto may_keep = [&](const auto& it) {
     const bool has_one = std::ranges::any_of(
-        it.second.work, [](const std::string& work) { return work.starts_with(vip_feature); });
+        it.second.work, [](const std::string& work) { return work.starts_with(fingerprint::vip); });
     return it.first != self && has_one && !it.second.frees_vip;
   };
   return std::ranges::any_of(config.members, is_unknown) || std::ranges::any_of(profiles, may_keep);

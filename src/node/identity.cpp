@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/fingerprint.hpp"
 #include "net/address.hpp"
 #include "node/context/preflight.hpp"
 #include "node/names/member_addresses.hpp"
@@ -14,8 +15,7 @@ namespace duckduckgoose::node {
 
 namespace {
 
-/// Names of protocol extensions. The first is followed by a --vip address.
-constexpr std::string_view vip_feature = "vip=";
+/// The name of a protocol extension.
 constexpr std::string_view command_feature = "command";
 
 /// The server's only listening IP address, without the port. Empty: it listens on several.
@@ -74,7 +74,7 @@ std::vector<std::string> Identity::features() const {
                            .is_cordoned = context_.directory.is_cordoned()};
   if (const auto& workload = settings.workload) {
     for (const os::VirtualAddress& it : workload->programs.addresses) {
-      mine.work.push_back(std::string{vip_feature} + it.text);
+      mine.work.push_back(fingerprint::make(fingerprint::vip, it.text));
     }
     mine.frees_vip = os::has_guarded_vips(workload->programs);
     if (workload->has_command()) mine.work.emplace_back(command_feature);

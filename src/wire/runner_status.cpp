@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/fingerprint.hpp"
 #include "raft/text.hpp"
 #include "wire/described_runners.hpp"
 #include "wire/duration.hpp"
@@ -40,36 +41,40 @@ std::string fingerprint_of(std::string_view key, const std::vector<std::string>&
 }
 
 std::vector<std::string> fingerprint_values(const std::vector<std::string>& fingerprints,
-                                            std::string_view key) {
-  const std::string start = std::string{key} + "=";
+                                            std::string_view prefix) {
   std::vector<std::string> values;
   for (const std::string& fingerprint : fingerprints) {
-    if (fingerprint.starts_with(start)) values.push_back(fingerprint.substr(start.size()));
+    if (fingerprint.starts_with(prefix)) values.push_back(fingerprint.substr(prefix.size()));
   }
   return values;
+}
+
+bool has_kind(const std::vector<std::string>& fingerprints, std::string_view kind) {
+  return std::ranges::count(fingerprints, fingerprint::make(fingerprint::kind, kind)) > 0;
 }
 
 /// A program that uses the library has no fingerprint for its delay, so the delay is added here.
 std::vector<std::string> shared_fingerprints(const RunnerStatus& runner) {
   std::vector<std::string> shared;
   if (is_library_client(runner) && runner.delay > Duration{0})
-    shared.push_back("delay=" + duckduckgoose::to_text(*runner.delay));
+    shared.push_back(fingerprint::make(fingerprint::delay, duckduckgoose::to_text(*runner.delay)));
   for (const std::string& fingerprint : runner.job) {
-    const bool counts = fingerprint.starts_with("kind=") || fingerprint.starts_with("vip=") ||
-                        fingerprint.starts_with("delay=");
+    const bool counts = fingerprint.starts_with(fingerprint::kind) ||
+                        fingerprint.starts_with(fingerprint::vip) ||
+                        fingerprint.starts_with(fingerprint::delay);
     if (counts) shared.push_back(fingerprint);
   }
   return shared;
 }
 
 bool is_library_client(const RunnerStatus& runner) {
-  return runner.job.size() == 1 && runner.job.front() == "kind=library";
+  return runner.job.size() == 1 && has_kind(runner.job, "library");
 }
 
 /// An older node passes on only the runner's fingerprints, which omit a delay of 0.
 std::optional<Duration> takeover_delay_of(const RunnerStatus& runner) {
   if (runner.delay || runner.job.empty()) return runner.delay;
-  const std::vector<std::string> fingerprints = fingerprint_values(runner.job, "delay");
+  const std::vector<std::string> fingerprints = fingerprint_values(runner.job, fingerprint::delay);
   if (fingerprints.empty()) return Duration{0};
   const auto delay = parse_duration(fingerprints.front());
   return delay ? std::optional{*delay} : std::nullopt;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fingerprint.hpp"
 #include "names/runner_protocol.hpp"
 #include "wire/error.hpp"
 
@@ -49,9 +50,11 @@ struct RunnerStatus {
                                          const std::vector<std::string>& words);
 /// The hash that fingerprint_of() uses.
 [[nodiscard]] std::uint16_t fingerprint_hash(const std::vector<std::string>& words);
-/// The values of the fingerprints with this key: "10.0.0.7" for the key "vip".
+/// The values of the fingerprints with this prefix: "10.0.0.7" for fingerprint::vip.
 [[nodiscard]] std::vector<std::string> fingerprint_values(
-    const std::vector<std::string>& fingerprints, std::string_view key);
+    const std::vector<std::string>& fingerprints, std::string_view prefix);
+/// True if the fingerprints describe a runner of this kind, such as "unit".
+[[nodiscard]] bool has_kind(const std::vector<std::string>& fingerprints, std::string_view kind);
 /// The fingerprints that must match on all machines: kind, virtual IPs and takeover delay.
 [[nodiscard]] std::vector<std::string> shared_fingerprints(const RunnerStatus& runner);
 /// True for a program that uses the library without a runner. Its only fingerprint is its kind.
@@ -63,7 +66,7 @@ struct RunnerStatus {
 [[nodiscard]] std::vector<std::string> resources_of(const std::vector<std::string>& units,
                                                     const std::vector<std::string>& vips);
 [[nodiscard]] inline std::vector<std::string> resources_of(const RunnerStatus& runner) {
-  return resources_of(runner.units, fingerprint_values(runner.job, "vip"));
+  return resources_of(runner.units, fingerprint_values(runner.job, fingerprint::vip));
 }
 /// The fingerprint of a service with DUCK_EXPECT_SPARE=no.
 inline constexpr std::string_view no_spare_fingerprint = "expect_spare=no";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/fingerprint.hpp"
 #include "names/messages.hpp"
 #include "wire/described_core.hpp"
 #include "wire/described_goose.hpp"
@@ -148,9 +149,8 @@ std::expected<Problem, WireError> parse_problem(std::string_view json) {
 }
 
 std::string options_text(const std::vector<std::string>& work) {
-  constexpr std::string_view vip = "vip=";
-  const auto option_of = [&](const std::string& name) -> std::string {
-    if (name.starts_with(vip)) return "--vip " + name.substr(vip.size());
+  const auto option_of = [](const std::string& name) -> std::string {
+    if (name.starts_with(fingerprint::vip)) return "--vip " + name.substr(fingerprint::vip.size());
     if (name == "on_goose") return "--on-goose";
     if (name == "on_duck") return "--on-duck";
     if (name == "health") return "--health";

@@ -9,6 +9,7 @@
 #include <string>
 #include <thread>
 
+#include "base/fingerprint.hpp"
 #include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/client/job_status.hpp"
@@ -73,7 +74,7 @@ std::string goose_text(const wire::Status& status, const std::optional<std::stri
 bool has_cluster_vip(const wire::Status& status) {
   const auto lacks_it = [](const wire::MemberStatus& it) {
     return it.lacks && std::ranges::any_of(*it.lacks, [](const std::string& work) {
-             return work.starts_with("vip=");
+             return work.starts_with(fingerprint::vip);
            });
   };
   return status.has_vip || std::ranges::any_of(status.members, lacks_it);

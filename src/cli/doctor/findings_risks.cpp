@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/fingerprint.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
 #include "membership/reconcile.hpp"
@@ -232,7 +233,7 @@ void find_other_jobs(const Evidence& it, Findings& found) {
     std::ranges::set_symmetric_difference(workload, usual->first, std::back_inserter(differences));
     std::set<std::string> names;
     for (const std::string& fingerprint : differences) {
-      const bool is_address = fingerprint.starts_with("vip=");
+      const bool is_address = fingerprint.starts_with(fingerprint::vip);
       const std::string name =
           is_address ? fingerprint : fingerprint.substr(0, fingerprint.find('='));
       names.insert(name == "command" ? "the command" : name);

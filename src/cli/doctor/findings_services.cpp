@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/fingerprint.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
 #include "wire/input.hpp"
@@ -53,9 +54,9 @@ std::string identity_text(const wire::RunnerStatus& runner) {
                                                  {"warm", "DUCK_WARM=yes"},
                                                  {"hold", "HOLD=yes"},
                                                  {"library", "the library"}};
-  const std::string kind = joined(wire::fingerprint_values(fingerprints, "kind"));
-  const Fingerprints addresses = wire::fingerprint_values(fingerprints, "vip");
-  const Fingerprints delay = wire::fingerprint_values(fingerprints, "delay");
+  const std::string kind = joined(wire::fingerprint_values(fingerprints, fingerprint::kind));
+  const Fingerprints addresses = wire::fingerprint_values(fingerprints, fingerprint::vip);
+  const Fingerprints delay = wire::fingerprint_values(fingerprints, fingerprint::delay);
   const char* const option =
       wire::is_library_client(runner) ? ", takeover_delay=" : ", DUCK_TAKEOVER_DELAY=";
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
@@ -72,7 +73,8 @@ std::string differences_of(const Fingerprints& one, const Fingerprints& other) {
   std::set<std::string> lines;
   for (const std::string& fingerprint : fingerprints) {
     const std::string key = fingerprint.substr(0, fingerprint.find('='));
-    if (key == "shares") continue;  // The runner has a note about the other file.
+    // The runner has a note about the other file.
+    if (fingerprint.starts_with(fingerprint::shares)) continue;
     lines.insert(key == "command" ? "CMD" : key == "unit" ? "UNIT" : "DUCK_" + wire::to_upper(key));
   }
   return joined(Fingerprints{lines.begin(), lines.end()});
@@ -90,7 +92,7 @@ Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& na
 std::string restart_advice(const wire::RunnerStatus& runner) {
   if (!runner.stranded) return {};
   const std::string text = "; no spare can take over, and it is not restarted; if it has hung, ";
-  if (std::ranges::count(runner.job, "kind=hold") > 0) return text + "restart its program";
+  if (wire::has_kind(runner.job, "hold")) return text + "restart its program";
   return text + "restart its runner (`systemctl restart duckduckgoose@" + runner.name + "`)";
 }
 
@@ -135,11 +137,11 @@ Fingerprints in_common(const wire::RunnerStatus& one, const wire::RunnerStatus& 
   std::erase_if(common, [&](const auto& it) { return std::ranges::count(theirs, it) == 0; });
   if (!one.units.empty() && !other.units.empty()) return common;
   const auto shares = [](const auto& a, const auto& b) {
-    return std::ranges::count(a.job, "shares=" + b.name) > 0;
+    return std::ranges::count(a.job, fingerprint::make(fingerprint::shares, b.name)) > 0;
   };
-  const Fingerprints hash = wire::fingerprint_values(one.job, "unit");
+  const Fingerprints hash = wire::fingerprint_values(one.job, fingerprint::unit);
   if (shares(one, other) || shares(other, one) ||
-      (!hash.empty() && hash == wire::fingerprint_values(other.job, "unit"))) {
+      (!hash.empty() && hash == wire::fingerprint_values(other.job, fingerprint::unit))) {
     common.emplace_back("same systemd unit");
   }
   return common;

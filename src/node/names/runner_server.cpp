@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/fingerprint.hpp"
 #include "node/peers/keyring.hpp"
 #include "os/runner_unit.hpp"
 #include "raft/text.hpp"
@@ -59,7 +60,7 @@ bool is_dead(const os::Process& process) {
 
 /// True if runner `next` has confirmed that the work started by runner `dead` has stopped.
 bool has_seen_stop(const auto& next, const auto& dead) {
-  const bool was_warm = std::ranges::count(dead.report.job, "kind=warm") > 0;
+  const bool was_warm = wire::has_kind(dead.report.job, "warm");
   return next.is_clean || (was_warm && next.report.reaped);
 }
 
@@ -199,7 +200,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.frees_vip = hello.has_vip == false;
     runner.state_since = net::Loop::now();
     runner.is_library = hello.is_library();
-    if (runner.is_library) runner.report.job = {"kind=library"};
+    if (runner.is_library) runner.report.job = {fingerprint::make(fingerprint::kind, "library")};
     if (hello.alone && runner.run.node.id != 0)
       runner.process = os::open_process(runner.run.node.id);
     // Once all of a dead runner's processes have exited, its keeper connects to report that. Anyone

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/fingerprint.hpp"
 #include "node/status/status_view.hpp"
 #include "wire/duration.hpp"
 #include "wire/ids.hpp"
@@ -66,7 +67,7 @@ names::ServiceState state_of_holder(names::ServiceState reported) {
 void show_state(auto& shown, const wire::RunnerStatus& holder) {
   shown.state = state_of_holder(holder.state);
   if (shown.state == holder.state && !holder.why.empty()) shown.why = holder.why;
-  if (!holder.job.empty()) shown.vips = wire::fingerprint_values(holder.job, "vip");
+  if (!holder.job.empty()) shown.vips = wire::fingerprint_values(holder.job, fingerprint::vip);
 }
 
 /// Adds what the nodes have reported to this goose about their runners. `waiting` lists the nodes
@@ -89,7 +90,8 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
     if (!status.why.empty()) machine.why = status.why.substr(0, why_bytes_max);
     if (const auto own = wire::shared_fingerprints(status); !own.empty()) {
       if (identity.empty()) identity = own;
-      if (shown.vips.empty() && !is_held) shown.vips = wire::fingerprint_values(own, "vip");
+      if (shown.vips.empty() && !is_held)
+        shown.vips = wire::fingerprint_values(own, fingerprint::vip);
       shown.differs = shown.differs || own != identity;
     }
     if (!wire::expects_spare(status)) shown.spare_optional = true;
@@ -140,7 +142,7 @@ std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& n
   }
   // For a systemd unit, the hook is built in, so the runner knows what the operator has to do.
   const auto& runner = inputs.granter.services().at(name.name).at(id).status;
-  if (state->why && std::ranges::count(runner.job, "kind=unit") > 0) {
+  if (state->why && wire::has_kind(runner.job, "unit")) {
     return machine + " has not confirmed that the service has stopped: " + *state->why;
   }
   return machine +

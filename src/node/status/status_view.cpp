@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/fingerprint.hpp"
 #include "membership/profile.hpp"
 #include "membership/spread.hpp"
 #include "net/address.hpp"
@@ -200,7 +201,7 @@ void show_hosts(const StatusInputs& inputs, wire::Status& status) {
 std::vector<std::string> addresses_of(const membership::Profile& profile) {
   if (profile.is_witness || profile.observer_only) return {};
   std::vector<std::string> addresses = profile.work;
-  std::erase_if(addresses, [](const std::string& it) { return !it.starts_with("vip="); });
+  std::erase_if(addresses, [](const std::string& it) { return !it.starts_with(fingerprint::vip); });
   return addresses;
 }
 
@@ -239,7 +240,8 @@ std::optional<std::vector<std::string>> workload_of(const Settings& settings) {
   hook("health", workload.health_check);
   hook("on_duck", workload.on_duck);
   hook("on_goose", workload.on_goose);
-  for (const os::VirtualAddress& it : workload.addresses) fingerprints.push_back("vip=" + it.text);
+  for (const os::VirtualAddress& it : workload.addresses)
+    fingerprints.push_back(fingerprint::make(fingerprint::vip, it.text));
   std::ranges::sort(fingerprints);
   return fingerprints;
 }
