@@ -61,7 +61,7 @@ void ReadyCheck::on_report(std::string_view packet) {
       loop_.timer_at(schedule_.on_attempt_end(net::Loop::now(), how.empty()), [this] { run(); });
   listener_.on_output(report.output);
   if (how.empty()) return set_verdict("", false);
-  set_verdict(how, schedule_.failures() >= retries_,
+  set_verdict(how, schedule_.failure_streak() >= retries_,
               supervise::last_line_of(report.output.empty() ? report.error : report.output));
 }
 

@@ -22,7 +22,7 @@ class CheckSchedule {
     interval_ = interval;
     started_at_ = next_regular_at_ = now;
     has_passed_ = false;
-    failures_ = 0;
+    failure_streak_ = 0;
   }
   void on_attempt_start(Instant now) {
     is_extra_ = now < next_regular_at_;
@@ -32,17 +32,18 @@ class CheckSchedule {
   [[nodiscard]] Instant on_attempt_end(Instant now, bool ok) {
     has_passed_ = has_passed_ || ok;
     if (ok) {
-      failures_ = 0;
+      failure_streak_ = 0;
     } else if (!is_extra_) {
-      ++failures_;
+      ++failure_streak_;
     }
     if (has_passed_) return next_regular_at_;
     return std::min(next_regular_at_, now + std::max(gap_min, (now - started_at_) / gap_divisor));
   }
   /// True if the last attempt was an extra one. Its failure does not count towards any limit.
   [[nodiscard]] bool is_extra() const { return is_extra_; }
-  /// The number of regular attempts that have failed in a row.
-  [[nodiscard]] std::int64_t failures() const { return failures_; }
+  /// The number of regular attempts that have failed in a row. It decides when to report a
+  /// failure, so unlike the count in RestartPolicy, it continues if a failover finds no spare.
+  [[nodiscard]] std::int64_t failure_streak() const { return failure_streak_; }
 
  private:
   /// The gap before an extra attempt is 50 ms at first, and then grows with the time spent waiting:
@@ -55,7 +56,7 @@ class CheckSchedule {
   Instant next_regular_at_;  ///< The next regular attempt starts no earlier than this.
   bool has_passed_ = false;
   bool is_extra_ = false;
-  std::int64_t failures_ = 0;
+  std::int64_t failure_streak_ = 0;
 };
 
 /// Describes how a check failed. `exit_code` is none if the check was killed at its `timeout`.

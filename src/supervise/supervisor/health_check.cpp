@@ -73,7 +73,7 @@ void HealthCheck::on_exit(Step& step, const keeper::ProgramExited& exit, Restart
     return set_verdict(step, "", "");
   }
   set_verdict(step, how, last_line_of(step.in.check_output));
-  if (schedule_.failures() == step.workload->health_retries) step.out.status_changed = true;
+  if (schedule_.failure_streak() == step.workload->health_retries) step.out.status_changed = true;
   if (!counts) return;
   // Most programs fail their first few checks, so those failures are not logged as warnings.
   if (policy.is_starting(now)) {

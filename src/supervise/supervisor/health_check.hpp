@@ -50,7 +50,7 @@ class HealthCheck {
   [[nodiscard]] bool is_passing() const { return verdict_ == ""; }
   /// True if the check has failed `retries` times in a row, or cannot be killed.
   [[nodiscard]] bool keeps_failing(int retries) const {
-    return is_stuck_ || schedule_.failures() >= retries;
+    return is_stuck_ || schedule_.failure_streak() >= retries;
   }
   /// The last output line of the most recent check, if it failed and checks are still running.
   [[nodiscard]] const std::string& last_line() const { return last_line_; }

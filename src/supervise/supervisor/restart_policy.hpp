@@ -87,18 +87,18 @@ class RestartPolicy {
   /// consecutive failures, at which point another machine should take over.
   [[nodiscard]] bool on_check_result(Instant now, bool ok) {
     if (ok) {
-      failed_checks_ = 0;
+      checks_towards_failover_ = 0;
       record_success(now);
       return false;
     }
     const int most = is_starting(now) ? failed_checks_max_ - 1 : failed_checks_max_ + 1;
-    failed_checks_ = std::min(failed_checks_ + 1, most);
-    return failed_checks_ == failed_checks_max_;
+    checks_towards_failover_ = std::min(checks_towards_failover_ + 1, most);
+    return checks_towards_failover_ == failed_checks_max_;
   }
   /// Describes the failure count, such as "failure 1 of 3 before failover".
   [[nodiscard]] std::string failed_checks_text() const {
-    if (failed_checks_ > failed_checks_max_) return "it keeps failing";
-    return "failure " + std::to_string(failed_checks_) + " of " +
+    if (checks_towards_failover_ > failed_checks_max_) return "it keeps failing";
+    return "failure " + std::to_string(checks_towards_failover_) + " of " +
            std::to_string(failed_checks_max_) + " before failover";
   }
 
@@ -118,7 +118,7 @@ class RestartPolicy {
   /// twice as long for its next run.
   void on_stayed() {
     failed_runs_ = 0;
-    failed_checks_ = 0;
+    checks_towards_failover_ = 0;
     if (is_hook_pending_) begin_retry();
   }
 
@@ -138,7 +138,7 @@ class RestartPolicy {
 
  private:
   void begin_retry() {
-    failed_checks_ = 0;
+    checks_towards_failover_ = 0;
     if (starting_since_) start_timeout_ = std::min(2 * start_timeout_, timeout_max_);
   }
   /// Records a successful start. The next start gets twice as long as this one took, clamped
@@ -159,8 +159,9 @@ class RestartPolicy {
   bool is_hook_pending_ = false;  ///< The on-goose hook has not succeeded yet.
   bool hook_gets_more_time_ = false;
   Instant command_started_at_;  ///< When the command last started.
-  /// Consecutive failed checks since the work came to this machine, or since on_stayed().
-  int failed_checks_ = 0;
+  /// Consecutive failed checks since the work came to this machine, or since on_stayed(). While
+  /// the work is starting, this count stops just short of a failover.
+  int checks_towards_failover_ = 0;
   Duration backoff_ = backoff_min;
   /// The command's last run failed within `stable_uptime` of starting.
   bool has_failed_ = false;
