@@ -53,6 +53,35 @@ bool restore(RecordState& state) {
   return true;
 }
 
+/// Grants a hold as StoreLeaseSource::hold() does, but even during a handover. False: the machine
+/// has no lease, or the hold would not extend the previous one.
+bool grant_hold(RecordMachine& machine, Instant now, Duration ttl) {
+  const Instant until =
+      std::min(now + elector::hold_max(ttl), machine.claim->until().value_or(now));
+  if (until <= std::max(now, machine.held_until)) return false;
+  machine.claim->hold_until(until);
+  machine.held_until = until;
+  return true;
+}
+
+/// Models StoreLeaseSource::inherit_hold().
+void inherit_hold(RecordMachine& machine, Instant now) {
+  elector::LeaseElector& claim = *machine.claim;
+  if (!claim.is_held_by_previous_runner()) return;
+  if (std::exchange(machine.has_inherited_hold, true)) return;
+  claim.hold_until(now + elector::hold_max(claim.last_read()->record->ttl));
+}
+
+/// The runner dies. Its command, its keeper and an application that relies on a hold survive.
+void crash_runner(RecordMachine& machine, const std::string& name, Instant now) {
+  const elector::LeaseElector& claim = *machine.claim;
+  machine.orphan_until = std::max(machine.orphan_until, claim.until().value_or(Instant{}));
+  if (now < claim.held_until()) machine.keeper_holds[name] = claim.held_until();
+  machine.volunteers = true;
+  machine.has_inherited_hold = false;
+  machine.claim.reset();
+}
+
 }  // namespace
 
 /// Creates one initial state for each combination of clocks.
@@ -63,6 +92,12 @@ RecordSearch::RecordSearch(const RecordWorld& world) : world_(world) {
     for (std::size_t place = 0; place < world.waits.size(); ++place) {
       first.machines.push_back({.is_fast = (clocks >> place & 1U) != 0});
       static_cast<void>(make(first, Move::Kind::start, place));
+    }
+    if (world.has_sidecars) {
+      using Kind = Move::Kind;
+      for (const Kind kind : {Kind::read, Kind::write, Kind::arrive, Kind::read, Kind::hold}) {
+        static_cast<void>(make(first, kind, 0));
+      }
     }
     moves_.push_back({.place = static_cast<std::uint8_t>(clocks)});
     next_.push_back({static_cast<Index>(clocks), std::move(first)});
@@ -109,6 +144,8 @@ void RecordSearch::go_on_from(const Next& from) {
     if (machine.claim->until()) try_move(from, Kind::end, place);
     if (machine.claim->until() && left.handovers > 0) try_move(from, Kind::look, place);
     if (left.stops > 0) try_move(from, Kind::stop, place);
+    if (left.holds > 0) try_move(from, Kind::hold, place);
+    if (left.dampenings > 0) try_move(from, Kind::dampen, place);
     if (left.crashes > 0) try_move(from, Kind::crash, place);
   }
 }
@@ -199,11 +236,18 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       --left.stops;
       machine.claim->set_wants_lease(!machine.claim->wants_lease());
       return true;
+    case Move::Kind::hold:
+      --left.holds;
+      return grant_hold(machine, now, wait_of(place));
+    case Move::Kind::dampen:
+      --left.dampenings;
+      machine.volunteers = !machine.volunteers;
+      machine.claim->set_volunteers(machine.volunteers);
+      return true;
     case Move::Kind::crash:
       --left.crashes;
-      machine.orphan_until =
-          std::max(machine.orphan_until, machine.claim->until().value_or(Instant{}));
-      machine.claim.reset();
+      if (world_.has_sidecars) machine.claim->end_turn("died");
+      crash_runner(machine, name_of_runner(place, machine.starts), now);
       return true;
     case Move::Kind::start: {
       // A restarted runner does not know about a command that survives from its previous start.
@@ -220,6 +264,8 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       const std::string& holder = state.store.record->holder;
       const bool is_living = machine.claim && holder == name_of_runner(place, machine.starts);
       if (is_living || elector::machine_of(holder) != name_of(id_of(place, 0))) return false;
+      const auto hold = machine.keeper_holds.find(holder);
+      if (hold != machine.keeper_holds.end() && now < hold->second) return false;
       elector::LeaseElector claim{{.own_name = holder, .ttl = wait_of(place)}};
       claim.set_wants_lease(false);
       claim.end_turn("died");
@@ -236,6 +282,7 @@ void RecordSearch::read(RecordState& state, std::size_t place,
   elector::LeaseElector& claim = *state.machines[place].claim;
   const bool had_turn = claim.until().has_value();
   claim.on_read(state.now(place), read_result);
+  if (world_.has_sidecars) inherit_hold(state.machines[place], state.now(place));
   if (had_turn || !claim.until()) return;
   if (claim.token() <= state.token) {
     violate("token",
@@ -264,6 +311,11 @@ void RecordSearch::check(const RecordState& state) {
     who += (count++ == 0 ? "n" : " and n") + std::to_string(place + 1);
   }
   if (count > 1) violate("one holder", "the command runs on " + who, state);
+  for (std::size_t place = 0; place < state.machines.size(); ++place) {
+    const bool is_held = state.now(place) < state.machines[place].held_until;
+    if (!is_held || count == 0 || state.runs(place)) continue;
+    violate("hold", who + " has a turn during a hold of " + name_of(id_of(place, 0)), state);
+  }
 }
 
 /// Checks liveness once the faults stop, with machine `off` staying dead. All processes that dead
@@ -318,7 +370,8 @@ std::string RecordSearch::text_of(const Move& move) const {
   const std::string who = name_of(id_of(move.place, 0));
   switch (move.kind) {
     case Move::Kind::begin: {
-      std::string text = "the record is free. Clocks:";
+      std::string text = world_.has_sidecars ? "n1 has granted a hold" : "the record is free";
+      text += ". Clocks:";
       for (std::size_t place = 0; place < world_.waits.size(); ++place) {
         text += (move.place >> place & 1U) != 0 ? " fast" : " slow";
       }
@@ -346,6 +399,10 @@ std::string RecordSearch::text_of(const Move& move) const {
       return "an operator asks for an heir";
     case Move::Kind::stop:
       return who + " does not want the record any more, or wants it again";
+    case Move::Kind::hold:
+      return who + " grants a hold";
+    case Move::Kind::dampen:
+      return who + " stops or resumes volunteering as a successor";
     case Move::Kind::crash:
       return "the runner of " + who + " dies";
     case Move::Kind::start:

@@ -16,8 +16,8 @@ namespace duckduckgoose::sim {
 
 /// Explores every interleaving of machines that share a record (elector::LeaseElector) and a store
 /// that loses writes, delays them and returns stale reads. It checks that in every state at most
-/// one command is alive and tokens increase, and that a command would soon run if the faults
-/// stopped, even if one machine never came back.
+/// one command is alive, tokens increase and no machine has a turn during another machine's hold,
+/// and that a command would soon run if the faults stopped, even if one machine never came back.
 class RecordSearch {
  public:
   explicit RecordSearch(const RecordWorld& world);
@@ -51,6 +51,8 @@ class RecordSearch {
       look,
       ask,
       stop,
+      hold,
+      dampen,
       crash,
       start,
       free_for_dead,

@@ -102,6 +102,13 @@ const std::vector<RecordWorld>& record_worlds() {
       {.name = "record_deleted", .limits = {.crashes = 1, .deletions = 2}},
       {.name = "record_restored", .limits = {.backups = 1}, .repeats = true},
       {.name = "record_edited", .waits = {1, 2}, .limits = {.edits = 2}},
+      {.name = "record_holds",
+       .limits = {.handovers = 1, .holds = 2, .dampenings = 2},
+       .has_sidecars = true},
+      {.name = "record_holds_crashes",
+       .writes_max = 1,
+       .limits = {.crashes = 2, .stops = 1, .holds = 1},
+       .has_sidecars = true},
       {.name = "record_three", .waits = {1, 1, 1}, .limits = {.crashes = 1, .handovers = 1}},
       {.name = "record_three_deleted", .waits = {1, 1, 1}, .limits = {.deletions = 1}},
   };
@@ -132,6 +139,7 @@ std::uint64_t print_of(const RecordState& state) {
   Hasher print;
   print.add(left.crashes, left.handovers, left.requests, left.stops, left.deletions, left.backups,
             left.edits, number.of(state.token), number.writes(), state.backup.has_value());
+  print.add(left.holds, left.dampenings);
   for (const elector::ReadResult* it :
        {&state.store, &state.before, state.backup ? &*state.backup : nullptr}) {
     print.add(it != nullptr && it->record ? number.print(*it->record) : 0);
@@ -141,6 +149,10 @@ std::uint64_t print_of(const RecordState& state) {
     const Instant now = state.now(place);
     print.add(it.is_fast, it.starts, std::max(it.orphan_until - now, Duration{0}),
               it.claim.has_value());
+    print.add(it.has_inherited_hold, std::max(it.held_until - now, Duration{0}));
+    for (const auto& [runner, until] : it.keeper_holds) {
+      if (now < until) print.add(runner, until - now);
+    }
     if (it.claim) add_claim(print, *it.claim, state, now, number);
   }
   return print.value();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,9 @@ struct RecordTally {
   std::uint8_t deletions = 0;
   std::uint8_t backups = 0;  ///< An earlier record is restored.
   std::uint8_t edits = 0;    ///< Someone clears the holder.
+  /// The holder grants the longest possible hold to an application that survives its runner.
+  std::uint8_t holds = 0;
+  std::uint8_t dampenings = 0;  ///< A machine stops or resumes volunteering as a successor.
 };
 
 /// A few machines that share one record, and the bounds of an exhaustive search over them. Their
@@ -33,6 +37,9 @@ struct RecordWorld {
   RecordTally limits{};
   bool shows_old = false;  ///< A read can return the previous record.
   bool repeats = false;    ///< A write can be applied, then duplicated later.
+  /// The runners have no command, so a turn ends when its runner dies. The search starts after n1
+  /// has granted the first hold, because a short search would otherwise not reach the next turn.
+  bool has_sidecars = false;
 };
 [[nodiscard]] const std::vector<RecordWorld>& record_worlds();
 
@@ -42,7 +49,12 @@ struct RecordMachine {
   std::optional<elector::LeaseElector> claim{};
   std::uint8_t starts = 0;
   bool is_fast = false;
-  Instant orphan_until{};  ///< A dead runner's command can survive until then.
+  bool volunteers = true;           ///< The runner responds to a request for any successor.
+  bool has_inherited_hold = false;  ///< The runner has assumed that its predecessor granted a hold.
+  Instant orphan_until{};           ///< A dead runner's command can survive until then.
+  Instant held_until{};             ///< The application relies on a hold until then.
+  /// The end of the last hold that each dead runner reported to its keeper, by the runner's name.
+  std::map<std::string, Instant> keeper_holds{};
 };
 
 /// A write on its way to the store.
