@@ -109,6 +109,7 @@ class Node:
         self.data = pathlib.Path(folder, f"data-{port}")
         self.log = pathlib.Path(folder, f"{port}.log")
         self.process = None
+        self.log_offset = 0  # The size of the log at the last start, in bytes.
 
     def start(self, *words, restore_signals=True, **variables):
         variables = {"DUCK_PORT": self.port, "DUCK_DATA": self.data,
@@ -117,6 +118,7 @@ class Node:
 
     def start_as(self, command, restore_signals=True, **variables):
         with open(self.log, "ab") as log:
+            self.log_offset = log.tell()
             self.process = subprocess.Popen([*self.wrapper, *command], env=environment(**variables),
                                             stdin=self.input, stdout=log, stderr=log,
                                             restore_signals=restore_signals)
@@ -174,6 +176,16 @@ class Node:
 
     def words(self):
         return self.log.read_text(errors="replace")
+
+    def words_since_start(self):
+        return self.log.read_bytes()[self.log_offset:].decode(errors="replace")
+
+    def was_killed_as_hung(self):
+        """Whether the keeper has killed the node for not responding since the last start."""
+        # The keeper logs the same event and fields for any kill, so only the message differs.
+        # The second wording is that of the earlier build in scripts/nightly.
+        return any(f"{it} and was killed (signal" in self.words_since_start()
+                   for it in ("stopped responding", "did not answer"))
 
 
 class ClusterTest(unittest.TestCase):
