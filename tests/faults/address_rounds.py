@@ -13,7 +13,7 @@ import os
 import subprocess
 import time
 
-from tests.faults.cluster import Cluster, Host, restart_exited
+from tests.faults.cluster import Cluster, Host
 from tests.support import driver, faults, namespaces, vip_probe
 
 ADDRESSES = ("10.0.0.100", "fd00::100")
@@ -63,7 +63,7 @@ class AddressRounds(driver.Rounds):
             spinner = self.enterContext(subprocess.Popen(["sh", "-c", "while :; do :; done"]))
             self.addCleanup(spinner.kill)
         self.promise_ms = self.chance.choice(self.options.promises)
-        self.faults = AddressFaults(self.chance, self.promise_ms / 1000)
+        self.faults = AddressFaults(self, self.promise_ms / 1000)
         self.system = Cluster(self.folder, self.promise_ms)
         self.nodes = self.system.hosts
         count = self.chance.choice((1, 2)) if self.options.earlier else 0
@@ -79,17 +79,10 @@ class AddressRounds(driver.Rounds):
         return self.probe.holder(self.nodes)
 
     def is_settled(self) -> bool:
-        restart_exited(self.nodes)
         return self.system.is_whole() and (holder := self.holder()) and holder.is_goose()
 
-    def until_held(self, stays_down: Host | None = None) -> Host:
-        """Waits for a holder. On a busy machine, a keeper can kill a stalled goose at any time.
-        Unless that node is restarted, as systemd would, a second fault costs the quorum.
-        """
-        def holder() -> Host | None:
-            restart_exited(it for it in self.nodes if it is not stays_down)
-            return self.holder()
-        return self.until("exactly one host responds on the VIPs", holder, self.probe.now)
+    def until_held(self) -> Host:
+        return self.until("exactly one host responds on the VIPs", self.holder, self.probe.now)
 
     def inject(self, fault: str) -> str:
         holder = self.until_held()
@@ -99,9 +92,10 @@ class AddressRounds(driver.Rounds):
             # limitation; see docs/safety.md.
             self.until(f"host {victim.number} has its firewall rules or is not the goose",
                        lambda: not victim.is_goose() or has_rules(victim))
+        self.victims.add(victim)
         getattr(self.faults, fault)(victim)
         if self.chance.random() < 0.7:  # Usually, leave the node down for a while.
-            self.until_held(stays_down=victim)
+            self.until_held()
             time.sleep(self.chance.random() * ALONE_S)
         return f"on host {victim.number}, promise {self.promise_ms} ms, earlier {self.earlier}"
 

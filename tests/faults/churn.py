@@ -38,7 +38,6 @@ PAUSE_S = 0.02          # The polling interval.
 STOP_S = harness.LIMIT     # The time allowed for a node to leave.
 CRASHES = (*["node_killed"] * 11, "both_killed_at_once")
 ENDS = (*CRASHES, *["leave"] * len(CRASHES))
-HUNG = "stopped responding and was killed"  # The keeper logs this if the machine was too busy.
 
 
 @dataclasses.dataclass(eq=False)
@@ -51,9 +50,9 @@ class Member:
 class Group:
     """Maintains the target number of nodes, and stops each one at the end of its lifetime."""
 
-    def __init__(self, folder, chance):
-        self.folder, self.random = folder, chance
-        self.faults = faults.Faults(self.random, PROMISE_S)
+    def __init__(self, rounds):
+        self.folder, self.random = rounds.folder, rounds.chance
+        self.faults = faults.Faults(rounds, PROMISE_S)
         self.ends = faults.deck(self.random, ENDS)
         self.members = []
         self.came = self.size = self.refused = 0
@@ -136,7 +135,7 @@ class Group:
                     f"expected the node to exit within {STOP_S} s of SIGTERM:\n{it.node.words()}")
                 continue
             words = it.node.words()
-            if HUNG in words:
+            if it.node.was_killed_as_hung():
                 self.forget(it, "hung")
                 continue
             assert it.asked_at is not None, f"expected no node to exit on its own:\n{words}"
@@ -160,9 +159,12 @@ class Churn(driver.Rounds):
 
     def setUp(self):
         super().setUp()
-        self.group = Group(self.folder, self.chance)
+        self.group = Group(self)
         self.group.begin()
         self.client = self.observe(watch.Watch(self.group.living, self.options.seed))
+
+    def restart_hung_bystanders(self):
+        """Restarts nothing, because nodes never return. Group.bury() checks why each one exited."""
 
     def inject(self, _fault):
         while time.monotonic() < self.began + self.options.seconds:

@@ -55,13 +55,6 @@ def three_local_nodes(folder, promise_ms):
     return [first, *(it.start(DUCK_JOIN=first.address) for it in others)]
 
 
-def restart_exited(hosts):
-    """Starts each node or runner that is not running, as its service manager would."""
-    for host in hosts:
-        if not host.runs():
-            host.start()
-
-
 class Cluster:
     """Three nodes, each on its own host."""
 

@@ -14,14 +14,14 @@ import re
 import subprocess
 
 from tests.faults import name_rounds
-from tests.support import driver, faults, harness, namespaces, pollers, processes, slow_network
+from tests.support import driver, namespaces, pollers, processes, slow_network
 
 LINKS = ["duck1", "duck2", "duck3"]
 
 
 class Sites(name_rounds.Hosts):
-    def __init__(self, folder, options, chance, network):
-        super().__init__(folder, options, chance)
+    def __init__(self, rounds, network):
+        super().__init__(rounds)
         self.network = network
 
     def nodes(self):
@@ -35,15 +35,14 @@ class Sites(name_rounds.Hosts):
     @contextlib.contextmanager
     def _goose_cut_off(self):
         """Drops the goose's packets until the other hosts have a goose and run the service."""
-        goose = harness.until("there is a goose",
-                              lambda: next((it for it in self._nodes if it.is_goose()), None),
-                              faults.PATIENCE_S)
+        goose = self._rounds.until(
+            "there is a goose", lambda: next((it for it in self._nodes if it.is_goose()), None))
         others = [it for it in self._nodes if it is not goose]
         self.network.cut_off.add(goose.link)
         yield goose
-        harness.until("the other hosts have a goose and run the service",
-                      lambda: any(it.is_goose() for it in others) and self._has_service(others),
-                      faults.PATIENCE_S)
+        self._rounds.until(
+            "the other hosts have a goose and run the service",
+            lambda: any(it.is_goose() for it in others) and self._has_service(others))
         self.network.cut_off.clear()
 
     def goose_partitioned(self):
@@ -66,7 +65,7 @@ class DistanceRounds(name_rounds.NameRounds):
             LINKS, options.round_trip_ms / 2000, options.jitter_ms / 1000,
             options.loss_percent / 100)
         self.addCleanup(self.network.close)
-        return Sites(self.folder, options, self.chance, self.network)
+        return Sites(self, self.network)
 
     def begin(self):
         self.pollers = pollers.Pollers(self.hosts.nodes(), 300, self.chance.random())

@@ -1,4 +1,4 @@
-"""Tests driver.py and observer.py with a scripted cluster, which has no processes."""
+"""Tests driver.py and observer.py with a scripted cluster, which runs no real nodes."""
 
 import contextlib
 import io
@@ -9,6 +9,10 @@ import unittest
 from tests.faults import sabotage
 from tests.support import ROOT, driver, harness
 from tests.support.observer import Observer
+
+HUNG = "the node stopped responding and was killed (signal 9)"
+KILLED = "the node was killed (signal 9)"
+UNPLANNED = "expected only victims and hung nodes to exit"
 
 
 class ScriptedObserver(Observer):
@@ -23,6 +27,16 @@ class ScriptedObserver(Observer):
         return self.found
 
 
+class ScriptedNode(harness.Node):
+    def start(self):
+        return self.start_as(["sleep", "1000"])
+
+    def die(self, last_words):
+        with self.log.open("a") as log:
+            print(last_words, file=log)
+        self.kill()
+
+
 class Healthy:
     """A mixin for driver.Rounds. unittest would try to run a subclass as a test."""
 
@@ -32,6 +46,7 @@ class Healthy:
     def setUp(self):
         super().setUp()
         _, self.observer, _ = (self.observe(ScriptedObserver()) for _ in range(3))
+        self.first_node, self.second_node = (self.node(ScriptedNode).start() for _ in range(2))
 
     def inject(self, _fault):
         self.totals["faults"] += 1
@@ -80,6 +95,56 @@ class Driver(unittest.TestCase):
             rounds.observer.verify()  # A sighting during the fault is not enough.
             rounds.observer.is_blind, rounds.patience_s = True, 0.1
         self.assert_exits(1, "'seeing nothing': ['the observer ScriptedObserver'", inject=inject)
+
+    def test_any_wait_restarts_and_counts_a_hung_bystander(self):
+        words = iter([HUNG, "the node did not answer and was killed (signal 9)", HUNG])
+
+        def inject(rounds, _fault):
+            rounds.second_node.die(next(words))
+            rounds.until("one poll has passed", lambda: True)
+            self.assertTrue(rounds.second_node.runs(), "expected the bystander to be restarted")
+        self.assert_exits(0, "3 hung bystanders restarted, 0 wrong", inject=inject)
+
+    def test_any_other_death_of_a_bystander_fails_with_its_whole_log(self):
+        log = "the first line\n" + "another line\n" * 1000 + KILLED
+
+        def inject(rounds, _fault):
+            rounds.victims.add(rounds.first_node)
+            rounds.second_node.die(log)
+        self.assert_exits(1, log, inject=inject)
+
+    def test_a_hang_before_the_last_start_does_not_excuse_a_death(self):
+        words = iter([HUNG, KILLED, HUNG])
+        self.assert_exits(1, UNPLANNED, inject=lambda it, _: it.first_node.die(next(words)))
+
+    def test_a_victim_stays_down_until_its_round_ends_and_is_not_counted(self):
+        words = iter([HUNG, KILLED, HUNG])
+
+        def inject(rounds, _fault):
+            self.assertTrue(rounds.first_node.runs(), "expected a restart between rounds")
+            rounds.victims.add(rounds.first_node)
+            rounds.first_node.die(next(words))
+            rounds.until("one poll has passed", lambda: True)
+            self.assertFalse(rounds.first_node.runs(), "expected the victim to stay down")
+        self.assert_exits(0, "3 rounds from seed 1, 0 wrong", inject=inject)
+
+    def test_a_victim_that_exits_while_the_cluster_settles_is_restarted(self):
+        def inject(rounds, _fault):
+            def is_settled():
+                del rounds.is_settled
+                rounds.first_node.die(KILLED)
+                return True
+            rounds.victims.add(rounds.first_node)
+            rounds.is_settled, rounds.observers = is_settled, []
+        self.assert_exits(0, "0 wrong", inject=inject,
+                          check=lambda it, _: [] if it.first_node.runs() else ["still down"])
+
+    def test_a_victim_is_a_bystander_in_the_next_round(self):
+        def inject(rounds, _fault):
+            if rounds.session.played != 1:
+                rounds.victims.add(rounds.first_node)
+            rounds.first_node.die(KILLED)
+        self.assert_exits(1, UNPLANNED, inject=inject)
 
 
 class ListedRuns(unittest.TestCase):

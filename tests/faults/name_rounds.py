@@ -12,12 +12,11 @@ service did not come back. Needs root.
 
 import argparse
 import pathlib
-import random
 import signal
 import time
 
 from tests.faults import commands, runs
-from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
+from tests.faults.cluster import Cluster, Host, three_hosts
 from tests.support import driver, faults, harness, namespaces, processes
 
 PROMISE_S = 1
@@ -54,19 +53,19 @@ class Hosts:
 
     HELPERS = ("all", "services", "is_settled", "stop")
 
-    def __init__(self, folder: str, options: argparse.Namespace, chance: random.Random) -> None:
-        self._chance = chance
-        self._cluster = Cluster(folder, 1000 * PROMISE_S)
+    def __init__(self, rounds: driver.Rounds) -> None:
+        self._rounds, self._chance = rounds, rounds.chance
+        self._cluster = Cluster(rounds.folder, 1000 * PROMISE_S)
         self._nodes = self._cluster.hosts
-        self._services = self._make_services(folder, options)
+        self._services = self._make_services(rounds.folder, rounds.options)
         first, *others = self._nodes
         env = harness.environment(DUCK_PORT=first.port, DUCK_DATA=first.data, **first.variables)
         code, _, error = harness.call("init", env=env)
         assert code == 0, error
         for node in others:
             node.variables["DUCK_JOIN"] = first.address
-        for node in self._nodes:
-            node.start()
+        for process in self.all():
+            process.start()
 
     def _make_services(self, folder: str, options: argparse.Namespace) -> list[Service]:
         contain = ["--contain", options.contain] if options.contain else []
@@ -79,14 +78,17 @@ class Hosts:
         return self._services
 
     def is_settled(self) -> bool:
-        restart_exited(self.all())
         return self._cluster.is_whole() and all(it.commands.pids() for it in self._services)
 
+    def _victim(self, process: Host) -> Host:
+        self._rounds.victims.add(process)
+        return process
+
     def _runner(self) -> Host:
-        """Picks a runner, usually one that is running its command."""
+        """Picks a runner as the victim, usually one that is running its command."""
         service = self._chance.choice(self._services)
         has_it = service.holder() if self._chance.random() < 0.8 else None
-        return has_it or self._chance.choice(service.runners)
+        return self._victim(has_it or self._chance.choice(service.runners))
 
     def _node(self) -> Host:
         geese = [node for node in self._nodes if node.is_goose()]
@@ -103,15 +105,23 @@ class Hosts:
         for pid in pids:
             processes.send(pid, signal.SIGCONT)
 
+    def _kill(self, victim: Host, pid: int | None) -> None:
+        """Waits for the exit, which the next round would otherwise take for an unplanned one."""
+        if pid:
+            processes.send(pid, signal.SIGKILL)
+            self._rounds.until(f"the keeper of {victim.log} exits", lambda: not victim.runs())
+
     def command_killed(self) -> None:
         for pid in self._chance.choice(self._services).commands.pids()[:1]:
             processes.send(pid, signal.SIGKILL)
 
     def runner_killed(self) -> None:
-        processes.send(self._runner().pid(), signal.SIGKILL)
+        victim = self._runner()
+        self._kill(victim, victim.pid())
 
     def runner_keeper_killed(self) -> None:
-        processes.send(self._runner().keeper(), signal.SIGKILL)
+        victim = self._runner()
+        self._kill(victim, victim.keeper())
 
     def runner_and_keeper_killed(self) -> None:
         """The node must kill the command's processes, unless the kernel does."""
@@ -120,8 +130,8 @@ class Hosts:
         victim.kill()
         # Restarting the runner any sooner would kill a surviving command before it could overlap.
         for log, token in held:
-            harness.until(f"a command starts with a token higher than {token}",
-                          lambda: log.owners()[-1][0] > token, faults.PATIENCE_S)
+            self._rounds.until(f"a command starts with a token higher than {token}",
+                               lambda: log.owners()[-1][0] > token)
 
     def runner_stopped(self) -> None:
         self._stop_for_a_while(self._runner().pid())
@@ -142,18 +152,19 @@ class Hosts:
         harness.call("handover", "--node", self._node().address)
 
     def node_killed(self) -> None:
-        processes.send(self._node().pid(), signal.SIGKILL)
+        victim = self._victim(self._node())
+        self._kill(victim, victim.pid())
         self._wait(2)
 
     def node_and_keeper_killed(self) -> None:
-        self._node().kill()
+        self._victim(self._node()).kill()
         self._wait(3)
 
     def node_stopped(self) -> None:
-        self._stop_for_a_while(self._node().pid())
+        self._stop_for_a_while(self._victim(self._node()).pid())
 
     def node_terminated(self) -> None:
-        victim = self._node()
+        victim = self._victim(self._node())
         processes.send(victim.keeper(), signal.SIGTERM)
         victim.wait(faults.PATIENCE_S)
         self._wait(2)
@@ -169,7 +180,7 @@ class Hosts:
         processes.kill_at_once(list(processes.inside("net", f"/run/netns/{link}")))
         for process in self.all():
             if process.link == link:
-                process.wait(faults.PATIENCE_S)
+                self._victim(process).wait(faults.PATIENCE_S)
 
     def host_died(self) -> None:
         self._kill_host(self._node().link)
@@ -186,7 +197,7 @@ class NameRounds(driver.Rounds):
     fault_names = [it for it in faults.names(Hosts) if it not in Hosts.HELPERS]
 
     def make_hosts(self) -> Hosts:
-        return Hosts(self.folder, self.options, self.chance)
+        return Hosts(self)
 
     def setUp(self) -> None:
         super().setUp()

@@ -9,19 +9,17 @@ service overlaps, if a fault of the witness or the router interrupts it, or if `
 wrong on any machine.
 """
 
-import argparse
 import concurrent.futures
 import pathlib
-import random
 import shutil
 import subprocess
 import time
 from typing import Any
 
 from tests.faults import nat
-from tests.faults.cluster import Host, restart_exited
+from tests.faults.cluster import Host
 from tests.faults.service_address_rounds import ServiceCluster, ServiceRounds
-from tests.support import driver, faults, harness, namespaces, processes, status_client
+from tests.support import driver, harness, namespaces, processes, status_client
 
 # The HARMLESS faults must not interrupt the service.
 HARMLESS = ("table_lost", "witness_killed", "address_changed", "uplink_down", "witness_reinstalled")
@@ -41,10 +39,10 @@ def hosts_file(behind: str, number: int) -> str:
 
 
 class NatCluster(ServiceCluster):
-    def __init__(self, folder: str, chance: random.Random, options: argparse.Namespace) -> None:
-        self.options = options
+    def __init__(self, rounds: driver.Rounds) -> None:
+        self.options = options = rounds.options
         self.router = nat.Nat(options.behind, options.delay_ms / 1000)
-        super().__init__(folder, chance, options)
+        super().__init__(rounds)
         self.witness = self.hosts[2]
 
     def bootstrap(self, **variables: object) -> None:
@@ -77,7 +75,8 @@ class NatCluster(ServiceCluster):
                               env=variables, capture_output=True, timeout=harness.LIMIT).stdout
 
     def ask(self, host: Host, *words: str) -> dict[str, Any]:
-        return status_client.printed_by(lambda: self.status_output(host, *words))
+        return self.until(f"host {host.number} responds with a JSON object",
+                          lambda: status_client.parse(self.status_output(host, *words)))
 
     def is_whole(self) -> bool:
         statuses = [status_client.parse(self.status_output(it)) for it in self.hosts]
@@ -89,9 +88,9 @@ class NatCluster(ServiceCluster):
 
     def expect_findings(self, hosts: list[Host], expected: set[str]) -> None:
         def expect_on(host: Host) -> None:
-            harness.until(f"the findings reported by host {host.number} are {sorted(expected)}",
-                          lambda: status_client.problem_codes(self.ask(host, "--all")) == expected,
-                          faults.PATIENCE_S, lambda: self.ask(host, "--all")["findings"])
+            self.until(f"the findings reported by host {host.number} are {sorted(expected)}",
+                       lambda: status_client.problem_codes(self.ask(host, "--all")) == expected,
+                       lambda: self.ask(host, "--all")["findings"])
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(expect_on, hosts))
 
@@ -104,8 +103,8 @@ class NatCluster(ServiceCluster):
 
     def until_links_are_replaced(self, old: set[str]) -> None:
         assert old, "expected the witness to have had connections before the fault"
-        harness.until("the witness drops its half-open connections",
-                      lambda: not old & self.links_of_witness(), faults.PATIENCE_S)
+        self.until("the witness drops its half-open connections",
+                   lambda: not old & self.links_of_witness())
 
     def table_lost(self, _active: Host) -> None:
         old = self.links_of_witness()
@@ -126,10 +125,12 @@ class NatCluster(ServiceCluster):
         self.uplink_down(active, self.options.away_s)
 
     def witness_killed(self, _active: Host) -> None:
+        self.victims.add(self.witness)
         self.witness.kill()
         self.expect_findings(self.hosts[:2], {"unreachable"})
 
     def witness_reinstalled(self, _active: Host) -> None:
+        self.victims.add(self.witness)
         self.witness.kill()
         shutil.rmtree(self.witness.data)
 
@@ -140,8 +141,8 @@ class NatCluster(ServiceCluster):
         def is_reported() -> bool:
             findings = self.ask(self.witness, "--all")["findings"]
             return any(it["code"] in ("cut_off", "disagrees") for it in findings)
-        harness.until("`status --all` on the witness reports the finding cut_off or disagrees",
-                      is_reported, faults.PATIENCE_S)
+        self.until("`status --all` on the witness reports the finding cut_off or disagrees",
+                   is_reported)
         namespaces.do("ip -n duck1 route delete blackhole 10.0.0.2")
 
     def power_cut(self, active: Host) -> None:
@@ -155,6 +156,7 @@ class NatCluster(ServiceCluster):
         self.fail(active, "power cut")
 
     def cold_start(self, _active: Host) -> None:
+        self.victims.update(self.hosts + self.runners)
         processes.kill_at_once([pid for it in self.hosts
                                 for pid in processes.inside("net", f"/run/netns/{it.link}")])
         for it in self.hosts + self.runners:
@@ -170,11 +172,10 @@ class NatRounds(ServiceRounds):
 
     def setUp(self) -> None:
         super().setUp()
-        self.use(NatCluster(self.folder, self.chance, self.options))
+        self.use(NatCluster(self))
 
     def is_settled(self) -> bool:
         """Requires three voters, an active machine and a spare."""
-        restart_exited(self.nodes)
         time.sleep(0.3)  # Each poll starts several processes.
         return (self.system.is_whole() and self.system.active()
                 and any(it.get("waiting") for it in self.ask(self.nodes[0], "/names")["names"]))

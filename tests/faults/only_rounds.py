@@ -13,7 +13,7 @@ import re
 import time
 
 from tests.faults import commands
-from tests.faults.cluster import restart_exited, three_local_nodes
+from tests.faults.cluster import three_local_nodes
 from tests.support import driver, faults, harness, processes, status_client
 from tests.support.observer import Observer
 
@@ -53,13 +53,12 @@ class OnlyRounds(driver.Rounds):
         super().setUp()
         self.commands = self.observe(commands.Commands(self.folder, self.options.worker))
         self.commands.be("job")
-        self.faults = faults.Faults(self.chance, PROMISE_MS / 1000)
+        self.faults = faults.Faults(self, PROMISE_MS / 1000)
         self.nodes = three_local_nodes(self.folder, PROMISE_MS)
         self.cron = self.observe(Cron(self.nodes, self.commands.words))
 
     def is_settled(self):
         """Whether all nodes are connected and agree on the goose, and its job has run."""
-        restart_exited(self.nodes)
         statuses = [it.status() for it in self.nodes]
         goose = status_client.agreed_goose(statuses)
         if not goose or not status_client.are_connected(statuses):
@@ -77,6 +76,7 @@ class OnlyRounds(driver.Rounds):
 
     def inject(self, fault):
         time.sleep(self.chance.random() * 2 * PERIOD_S)  # Hits the job at a random point.
+        self.victims.add(self.goose)
         getattr(self.faults, fault)(self.goose)
 
     def geese_of(self, token):

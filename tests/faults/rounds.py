@@ -3,12 +3,12 @@
 usage: rounds.py PROGRAM [--rounds N] [--seed N]
 
 There are three nodes with their keepers, and a promise of 100 to 300 ms. Each round injects a fault
-on the goose or another node, and then restarts any node that has exited. One thread per node
+on the goose or another node, and then restarts that node if it exited. One thread per node
 requests holds continuously. The last line of output is a summary. The exit code is 1 if the
 responses contradict each other.
 """
 
-from tests.faults.cluster import restart_exited, three_local_nodes
+from tests.faults.cluster import three_local_nodes
 from tests.support import driver, faults, pollers, status_client
 
 
@@ -19,7 +19,7 @@ class HoldRounds(driver.Rounds):
     def setUp(self):
         super().setUp()
         self.promise_ms = self.chance.randrange(100, 301)
-        self.faults = faults.Faults(self.chance, self.promise_ms / 1000)
+        self.faults = faults.Faults(self, self.promise_ms / 1000)
         self.nodes = three_local_nodes(self.folder, self.promise_ms)
 
     def begin(self):
@@ -27,12 +27,12 @@ class HoldRounds(driver.Rounds):
             pollers.Pollers(self.nodes, self.promise_ms, self.chance.random()))
 
     def is_settled(self):
-        restart_exited(self.nodes)
         return status_client.are_connected(it.status() for it in self.nodes)
 
     def inject(self, fault):
         geese = [it for it in self.nodes if it.is_goose()]
         victim = self.chance.choice(geese if geese and self.chance.random() < 0.8 else self.nodes)
+        self.victims.add(victim)
         getattr(self.faults, fault)(victim)
         return f"on {victim.address}, promise {self.promise_ms} ms"
 

@@ -26,8 +26,8 @@ class RunRounds(driver.Rounds):
         super().setUp()
         self.commands = self.observe(commands.Commands(self.folder, self.options.worker))
         self.behaviours = faults.deck(self.chance, commands.BEHAVIOURS)
-        self.system = system_of(self.options)(self.folder, self.commands, self.chance,
-                                              self.options.contain)
+        self.system = system_of(self.options)(self, self.commands, self.options.contain)
+        self.nodes = self.system.nodes
 
     def is_settled(self):
         return self.system.is_settled()
@@ -37,7 +37,7 @@ class RunRounds(driver.Rounds):
                    self.is_settled)  # Killing leaks takes a while.
         self.behaviour = self.commands.word
         self.commands.be(next(self.behaviours))
-        self.system.play(fault, self.chance)
+        self.system.play(fault, self.chance, self.victims)
         return f"with the behaviour {self.behaviour}, {self.system.about}"
 
     def check(self, fault):
@@ -51,9 +51,6 @@ class RunRounds(driver.Rounds):
         self.system.stop()
         self.until_nothing_is_left()
         self.totals.update(starts=self.commands.starts, beats=self.commands.beats)
-
-    def logs(self):
-        return self.system.words()
 
     def end_all(self):
         super().end_all()

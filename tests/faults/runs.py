@@ -3,7 +3,6 @@
 import signal
 import unittest
 
-from tests.faults.cluster import restart_exited
 from tests.support import faults, harness, status_client
 from tests.support.processes import send
 
@@ -34,16 +33,16 @@ class Runs:
     """Three nodes. The old goose's processes must be dead before the next command starts."""
     fault_kind, node_kind = faults.CommandFaults, Runner
 
-    def __init__(self, folder, commands, chance, contain):
+    def __init__(self, rounds, commands, contain):
         self.commands = commands
-        promise_ms = chance.randrange(300, 901)
+        promise_ms = rounds.chance.randrange(300, 901)
         self.about = self.setting = f"promise {promise_ms} ms"
-        self.faults = self.fault_kind(chance, promise_ms / 1000, commands)
+        self.faults = self.fault_kind(rounds, promise_ms / 1000, commands)
         self.nodes = []
         for number, on_exit in enumerate(("restart", "handover", "stop"), 1):
             words = ["run", *(["--contain", contain] if contain else []), "--on-exit", on_exit,
                      "--stop-timeout", "200ms", "--", *commands.words]
-            node = self.node_kind(folder, number, words)
+            node = self.node_kind(rounds.folder, number, words)
             if contain == "pid1":
                 node.wrapper += FIRST_PROCESS
             self.nodes.append(node)
@@ -81,21 +80,23 @@ class Runs:
             return word not in EVASIVE  # The node identifies processes by their environment.
         return True
 
-    def play(self, fault, chance):
+    def play(self, fault, chance, victims):
         geese = [node for node in self.nodes if node.is_goose()]
         of_goose = geese and (fault.startswith("command") or chance.random() < 0.85)
         victim = geese[0] if of_goose else chance.choice(self.nodes)
         self.faults.waited_s = 0
+        victims.add(victim)
         getattr(self.faults, fault)(victim)
         self.about = (f"{self.setting}, victim {victim.address}, waited "
                       f"{1000 * self.faults.waited_s:.1f} ms")
 
     def is_settled(self):
-        """Restarts nodes that have exited, and returns whether the goose is running its command."""
-        restart_exited(self.nodes)
+        """Whether the goose is running its command."""
         statuses = [node.status() for node in self.nodes]
         goose = status_client.agreed_goose(statuses)
-        return (goose and status_client.are_connected(statuses)
+        # With `--on-exit stop`, a victim hands over first, and could exit in the next round.
+        is_stopping = any(" event=stop " in node.words_since_start() for node in self.nodes)
+        return (goose and not is_stopping and status_client.are_connected(statuses)
                 and self.commands.pids() and self.commands.newest == goose["token"])
 
     def stop(self):
@@ -109,7 +110,3 @@ class Runs:
         """Releases resources in the directory other than ordinary files, such as mounts. Call this
         after all processes have exited.
         """
-
-    def words(self):
-        return "\n".join(f"--- {node.address}: {node.status(1)}\n{node.words()[-4000:]}"
-                         for node in self.nodes)

@@ -10,17 +10,15 @@ addresses. The output lists the downtimes. The exit code is 1 if two commands ov
 hosts answered the same packet, or if no host took over.
 """
 
-import argparse
 import itertools
 import os
-import random
 import shutil
 import statistics
 import time
 
 from tests.faults import commands
-from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
-from tests.support import driver, faults, harness, namespaces, processes, vip_probe
+from tests.faults.cluster import Cluster, Host, three_hosts
+from tests.support import driver, faults, namespaces, processes, vip_probe
 
 NAME = "web"
 PROMISE_MS = 1000
@@ -33,10 +31,11 @@ EARLIER_ADDRESSES_MAX = 16
 
 
 class ServiceCluster(Cluster):
-    def __init__(self, folder: str, chance: random.Random, options: argparse.Namespace,
-                 address_count: int = 2) -> None:
+    def __init__(self, rounds: driver.Rounds, address_count: int = 2) -> None:
+        folder, chance, options = rounds.folder, rounds.chance, rounds.options
         super().__init__(folder, PROMISE_MS)
         self.folder, self.chance = folder, chance
+        self.until, self.victims = rounds.until, rounds.victims
         self.commands = commands.Commands(folder, options.worker)
         self.commands.be("ignores_term")  # The command then runs until its lease expires.
         self.addresses = [f"{('10.0.0.', 'fd00::')[it % 2]}{100 + it // 2}"
@@ -50,6 +49,8 @@ class ServiceCluster(Cluster):
                 for it in chance.sample(group, chance.choice((1, 2))):
                     it.program = options.earlier
         self.bootstrap()
+        for it in self.runners:
+            it.start()
         self.probe = vip_probe.Probe(self.addresses)
         self.probe.interval_s *= len(self.addresses) / 2
 
@@ -60,9 +61,8 @@ class ServiceCluster(Cluster):
         return next((it for it in self.hosts if it.is_goose()), None)
 
     def place(self, on_goose: bool) -> tuple[Host, Host]:
-        """Repairs the cluster and moves the service. Returns the active host and the goose."""
+        """Moves the service once all voters are up. Returns the active host and the goose."""
         def placed() -> tuple[Host, Host] | None:
-            restart_exited(self.hosts + self.runners)
             time.sleep(0.1)  # Polling faster would keep a core busy.
             active, goose = self.active(), self.goose()
             if not (active and goose and self.is_whole()):
@@ -72,8 +72,8 @@ class ServiceCluster(Cluster):
             to = self.chance.choice([it for it in self.hosts if (it is goose) == on_goose])
             goose.command("handover", "--name", NAME, "--to", to.address)
             return None
-        return harness.until("all voters are connected and the service is active only on "
-                             + ("the goose" if on_goose else "a duck"), placed, faults.PATIENCE_S)
+        return self.until("all voters are connected and the service is active only on "
+                          + ("the goose" if on_goose else "a duck"), placed)
 
     def prepare(self, prelude: str, on_goose: bool) -> Host | None:
         """Runs the prelude and returns the victim, or None if the roles have changed meanwhile."""
@@ -98,6 +98,7 @@ class ServiceCluster(Cluster):
 
     def fail(self, victim: Host, fault: str) -> float:
         """Returns the seconds until another host has the virtual IPs, and reconnects `victim`."""
+        self.victims.update(it for it in self.hosts + self.runners if it.number == victim.number)
         pids = list(processes.inside("net", f"/run/netns/{victim.link}"))
         token = self.commands.owners()[-1][0]
         if fault != "all processes killed":
@@ -106,16 +107,11 @@ class ServiceCluster(Cluster):
         begin = time.monotonic()
         if fault != "partition":
             processes.kill_at_once(pids)
-
-        def has_moved() -> bool:
-            # A keeper can kill a stalled goose at any time, which would now cost the quorum.
-            restart_exited(it for it in self.hosts if it.number != victim.number)
-            return self.active() not in (None, victim)
-        harness.until(f"exactly one host, other than host {victim.number}, responds on the VIPs",
-                      has_moved, faults.PATIENCE_S)
+        self.until(f"exactly one host, other than host {victim.number}, responds on the VIPs",
+                   lambda: self.active() not in (None, victim))
         downtime_s = time.monotonic() - begin
-        harness.until(f"a command starts with a token higher than {token}",
-                      lambda: self.commands.owners()[-1][0] > token, faults.PATIENCE_S)
+        self.until(f"a command starts with a token higher than {token}",
+                   lambda: self.commands.owners()[-1][0] > token)
         time.sleep(self.chance.random())
         if fault == "power cut":
             self.wipe(victim)
@@ -152,12 +148,11 @@ class FailoverRounds(ServiceRounds):
 
     def setUp(self) -> None:
         super().setUp()
-        self.use(ServiceCluster(self.folder, self.chance, self.options, self.options.addresses))
+        self.use(ServiceCluster(self, self.options.addresses))
         self.preludes = faults.deck(self.chance, PRELUDES)
 
     def is_settled(self) -> bool:
         """Does not wait for a full recovery, because the next fault is meant to come early."""
-        restart_exited(self.nodes)
         return bool(self.system.active())
 
     def inject(self, fault: tuple[str, str]) -> str:

@@ -6,7 +6,6 @@ import os
 import unittest
 
 from tests.faults import runs
-from tests.faults.cluster import restart_exited
 from tests.support import fake_store, faults, harness, processes
 
 LEASE_S = 5
@@ -60,20 +59,19 @@ class StoreFaults(faults.CommandFaults):
 class StoreRuns(runs.Runs):
     fault_kind = StoreFaults
 
-    def __init__(self, folder, commands, chance, contain):
+    def __init__(self, rounds, commands, contain):
         if os.geteuid() != 0:
             raise unittest.SkipTest("this needs root")
         self.commands, self.containment = commands, contain or "sweep"
-        self.faults = StoreFaults(chance, LEASE_S, commands)
-        self.store = self.faults.store = fake_store.FakeStore(folder)
-        count = chance.choice((2, 3))
+        self.faults = StoreFaults(rounds, LEASE_S, commands)
+        self.store = self.faults.store = fake_store.FakeStore(rounds.folder)
+        count = rounds.chance.choice((2, 3))
         self.about = self.setting = f"{count} machines"
         words = ["run", "--name", "mail", *(["--contain", contain] if contain else []),
                  "--stop-timeout", "200ms", "--", *commands.words]
-        self.nodes = [StoreRunner(folder, i, words, self.store) for i in range(count)]
+        self.nodes = [StoreRunner(rounds.folder, i, words, self.store) for i in range(count)]
         for node in self.nodes:
             node.start(DUCK_ELECTOR=self.store.elector, DUCK_LEASE=f"{LEASE_S}s", DUCK_ID=node.port)
 
     def is_settled(self):
-        restart_exited(self.nodes)
         return bool(self.commands.pids()) and f"token={self.commands.newest}," in self.store.record

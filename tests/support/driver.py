@@ -11,6 +11,7 @@ import math
 import os
 import random
 import sys
+import threading
 import time
 import unittest
 
@@ -90,6 +91,8 @@ class Rounds(harness.ClusterTest):
         self.session, self.index, self.observers = session, index, []
         self.options, self.chance, self.totals = session.options, session.chance, session.totals
         self.began = time.monotonic()  # When the current round began.
+        self.victims = set()  # The nodes and runners that this round's fault can cause to exit.
+        self._restarting = threading.Lock()  # Several threads can be in until().
 
     @classmethod
     def clusters(cls, session):
@@ -105,11 +108,11 @@ class Rounds(harness.ClusterTest):
         return itertools.islice(self.session.deck, min(left, self.rounds_per_cluster))
 
     def inject(self, fault):
-        """Injects a fault. Can return details for the log."""
+        """Adds to `victims`, then injects a fault. Can return details for the log."""
         raise NotImplementedError
 
     def is_settled(self):
-        """Restarts whatever has exited, and returns whether the cluster has recovered."""
+        """Whether the cluster has recovered."""
         return True
 
     def check(self, _fault):
@@ -134,24 +137,49 @@ class Rounds(harness.ClusterTest):
         """Adds this round to the table, with one value for each of `columns`."""
         self.session.rows[label].append(values)
 
+    def restart_hung_bystanders(self):
+        """Fails if any of `nodes` has exited, unless it is a victim or was killed as hung.
+
+        On a busy machine, a keeper can kill a stalled node at any time. Unless that node is
+        restarted, as systemd would, the round's fault costs the quorum.
+        """
+        with self._restarting:
+            for it in self.nodes:
+                if it in self.victims or it.runs():
+                    continue
+                if not it.was_killed_as_hung():
+                    self.fail(f"expected only victims and hung nodes to exit, but {it.address} "
+                              f"exited with code {it.wait()}\n--- all of {it.log}\n{it.words()}")
+                self.totals["hung bystanders restarted"] += 1
+                it.start()
+
     def until(self, what, check, show=None):
-        """Like harness.until(), but fails as soon as an observer dies."""
+        """Like harness.until(), but watches the observers and the bystanders while it waits."""
         def checked():
             for it in self.observers:
                 it.assert_alive()
+            self.restart_hung_bystanders()
             return check()
         return harness.until(what, checked, self.patience_s, show)
 
     def settle(self, after):
+        """Restarts the victims and waits for the cluster to recover. They are then bystanders."""
         since = time.monotonic()
 
         def blind():
             return [it.name for it in self.observers if not it.is_seeing(since)]
+
+        def has_recovered():
+            for it in self.nodes:
+                if it in self.victims and not it.runs():
+                    it.start()
+            return self.is_settled() and not blind() and all(it.runs() for it in self.victims)
         self.until(f"the cluster has settled after {after} and all observers see something running",
-                   lambda: self.is_settled() and not blind(),
+                   has_recovered,
                    lambda: {"settled": bool(self.is_settled()), "seeing nothing": blind(),
                             "silent sources": [source for it in self.observers
                                                for source in it.silent_sources(since)]})
+        self.victims.clear()
 
     def until_nothing_is_left(self):
         def left():

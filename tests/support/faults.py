@@ -42,8 +42,8 @@ class Kept(harness.Node):
 class Faults:
     """Each public method injects one fault, and returns when the fault has taken effect."""
 
-    def __init__(self, chance, promise_s):
-        self._chance, self._promise_s = chance, promise_s
+    def __init__(self, rounds, promise_s):
+        self._chance, self._until, self._promise_s = rounds.chance, rounds.until, promise_s
         self.waited_s = 0  # How long the last _wait() took.
 
     def _wait(self, promises):
@@ -150,14 +150,14 @@ class Faults:
             # node until it gives up.
             harness.call("handover", "--node", victim.address, "--timeout", "2s")
             return not victim.runs()
-        harness.until(f"{victim.address} exits after a failed disk write", has_ended, PATIENCE_S)
+        self._until(f"{victim.address} exits after a failed disk write", has_ended)
 
 
 class CommandFaults(Faults):
     """Adds faults that target the command that the node runs."""
 
-    def __init__(self, chance, promise_s, commands):
-        super().__init__(chance, promise_s)
+    def __init__(self, rounds, promise_s, commands):
+        super().__init__(rounds, promise_s)
         self._commands = commands
 
     def command_killed(self, _victim):
