@@ -215,6 +215,12 @@ USES = [
     (0, "start r3 run --name <stored> --elector <store> --lease 30s -- sleep infinity"),
     (0, "status --name <stored> --elector <store>"),
     (0, "stop r3"),
+    (0, "start r4 run --name <stored> --elector <store> --lease 30s --probe-port <probes.port> "
+        "--contain sweep -- sleep infinity", "0.6.0"),
+    (0, "status --name <stored> --elector <store>", "0.6.0"),
+    (200, "GET probes/names/<stored>/goose", "0.6.0"),
+    (200, "GET probes/names/<stored>/status?hold=500", "0.6.0"),
+    (0, "stop r4", "0.6.0"),
     (2, "run --name <stored> --elector nonsense -- true"),
     # Finally, n2 is left alone without a quorum.
     (0, "stop n1"),
@@ -300,6 +306,8 @@ class Scene(harness.ClusterTest):
         self.addCleanup(self.store.server_close)
         self.addCleanup(self.store.shutdown)
         self.names["store"] = self.store.elector
+        port = harness.free_port()
+        self.names |= {"probes": f"localhost:{port}", "probes.port": port}
         for kind in "service", "job", "stored":
             name = self.names[kind] = f"{kind}-{self.scene['n1'].port}"
             self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{name}", ignore_errors=True)
@@ -331,7 +339,7 @@ class Scene(harness.ClusterTest):
         node, path = target.split("/", 1)
         sent = {"Content-Type": "application/json"} if method == "POST" else {}
         sent |= dict(line.split(": ", 1) for line in headers)
-        connection = http.client.HTTPConnection(self.scene[node].address, timeout=harness.LIMIT)
+        connection = http.client.HTTPConnection(self.names[node], timeout=harness.LIMIT)
         with contextlib.closing(connection):
             connection.request(method, f"/{path}", body or None, sent)
             answer = connection.getresponse()
