@@ -1,5 +1,5 @@
 # Runs an application in one of two pods. A Kubernetes Lease decides which one, so you do not need a
-# duckduckgoose cluster. See docs/external-stores.md. Fill in the three values marked REPLACE, then run these commands
+# duckduckgoose cluster. See docs/kubernetes.md. Fill in the three values marked REPLACE, then run these commands
 # in any namespace:
 #
 #   kubectl apply --filename kubernetes-account.yml --filename kubernetes-lease.yml

@@ -1,5 +1,5 @@
 # Every replica of this Deployment serves, and a Kubernetes Lease makes one of them the leader. Your application asks
-# its sidecar for holds over HTTP; see docs/containers.md. Needs Kubernetes 1.29 or later. Fill in the two values
+# its sidecar for holds over HTTP; see docs/kubernetes.md. Needs Kubernetes 1.29 or later. Fill in the two values
 # marked REPLACE, check the port and path of your application, then run this command in any namespace:
 #
 #   kubectl apply --filename kubernetes-account.yml --filename kubernetes-sidecar-lease.yml

@@ -1,5 +1,5 @@
 # Every replica of this StatefulSet serves, and the nodes beside them make one of them the leader. Your application
-# uses the library, or asks for holds over HTTP; see docs/containers.md. Needs Kubernetes 1.29 or later. Fill in the
+# uses the library, or asks for holds over HTTP; see docs/kubernetes.md. Needs Kubernetes 1.29 or later. Fill in the
 # four values marked REPLACE, check the port and path of your application, then run:
 #
 #   kubectl apply --filename kubernetes-sidecar-node.yml
@@ -42,7 +42,9 @@ spec:
   serviceName: duck
   replicas: 3
   podManagementPolicy: Parallel  # Otherwise the first election waits for the pods to start one at a time.
-  minReadySeconds: 10  # Gives a restarted node time to rejoin, because no probe waits for that.
+  # Gives a restarted node time to rejoin, because no probe waits for that. With Parallel, Kubernetes ignores this
+  # setting before version 1.34; see docs/limitations.md.
+  minReadySeconds: 10
   selector: {matchLabels: {app: mail}}
   template:
     metadata: {labels: {app: mail}}

@@ -1,5 +1,5 @@
 # Runs an application in one of three pods: the goose (the leader). If that pod or its machine dies, another
-# pod takes over. See docs/containers.md. Fill in the four values marked REPLACE, then run:
+# pod takes over. See docs/kubernetes.md. Fill in the four values marked REPLACE, then run:
 #
 #   kubectl apply --filename kubernetes.yml
 
