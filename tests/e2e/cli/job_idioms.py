@@ -188,7 +188,7 @@ DIFFERENCES = {
     "kill 0 and survive": Difference("own process group", codes=[0]),
     "kill the group by its ID": Difference("own process group", output="group\n"),
     "start a daemon": Difference(
-        "are killed", output="started\nduckduckgoose: .*background processes.*\n",
+        "are then killed", output="started\nduckduckgoose: .*background processes.*\n",
         files={"go": ""}),
     "ignored SIGPIPE": Difference("SIGPIPE", output="y\n141 0\n"),
     "our variables": Difference(

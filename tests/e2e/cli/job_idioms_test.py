@@ -19,9 +19,8 @@ from collections.abc import Callable, Iterator
 
 from tests.e2e.cli.job_idioms import (CRON, DIFFERENCES, IDIOMS, STATUS_LINES, Difference, Idiom,
                                       Until)
-from tests.support import harness, processes
+from tests.support import harness, pages, processes
 
-MANUAL = pathlib.Path(__file__).parents[3] / "docs/jobs.md"
 PARALLEL = 6
 CANCELLED = threading.Event()
 # Status lines, the echo of Ctrl-C and Ctrl-Z, and the shell's reports about its jobs.
@@ -238,8 +237,10 @@ class Idioms(harness.ClusterTest):
 class Manual(unittest.TestCase):
     def test_lists_every_known_difference_from_flock(self) -> None:
         self.assertLessEqual(DIFFERENCES.keys(), IDIOMS.keys())
-        section = MANUAL.read_text().partition("# Differences from plain cron\n")[2]
-        text = " ".join(section.partition("\n## ")[0].split())
+        in_cron = pages.section("jobs.md", "Differences from plain cron")
+        special = pages.section("limitations.md", "Terminals, containment modes and old systems")
+        in_terminal = special.partition("### Jobs in a terminal\n")[2].partition("\n### ")[0]
+        text = " ".join((in_cron + in_terminal).split())
         phrases = {STATUS_LINES, *(it.phrase for it in DIFFERENCES.values())}
         self.assertEqual([it for it in sorted(phrases) if it not in text], [])
 
