@@ -65,5 +65,5 @@ after_blank { print ".PP"; after_blank = 0 }
 
 END {
   start_section("SEE ALSO")
-  print plain("/usr/share/doc/duckduckgoose/README.md is the index of the manual.")
+  print plain("/usr/share/doc/duckduckgoose/docs/README.md is the index of the manual.")
 }
