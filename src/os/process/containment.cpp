@@ -178,8 +178,8 @@ void Containment::signal(pid_t program, int number) {
 }
 
 void Containment::kill_tree(pid_t program) {
-  constexpr std::size_t processes_max = 64;  // The caller has deadlines to meet.
-  for (const pid_t it : with_descendants({program}, processes_max)) signal(it, SIGKILL);
+  constexpr WalkLimits limits{.processes = 64};  // The caller has deadlines to meet.
+  for (const pid_t it : with_descendants({program}, limits)) signal(it, SIGKILL);
 }
 
 bool Containment::has_group(pid_t program) { return ::kill(-program, 0) == 0; }

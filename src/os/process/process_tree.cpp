@@ -47,11 +47,11 @@ std::vector<pid_t> children_of_other_threads(pid_t process, std::size_t& threads
 }  // namespace
 
 /// Walks depth first, so that many subshells cannot hide the programs that they are running.
-std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit) {
+std::vector<pid_t> with_descendants(std::vector<pid_t> roots, WalkLimits limits) {
   std::vector<pid_t> found;
-  std::size_t threads_left = 4 * limit;
+  std::size_t threads_left = limits.other_threads;
   std::size_t searched = 0;  // How many of `found` have had their other threads searched.
-  while (found.size() < limit) {
+  while (found.size() < limits.processes) {
     while (roots.empty() && searched < found.size() && threads_left > 0)
       roots = children_of_other_threads(found[searched++], threads_left);
     if (roots.empty()) break;
@@ -63,12 +63,12 @@ std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit)
 }
 
 std::string process_names(std::vector<pid_t> roots) {
-  constexpr std::size_t inspected_max =
-      32;  // The caller is about to kill them, and must not be late.
+  // The caller is about to kill them, so searching their threads would delay a failover.
+  constexpr WalkLimits limits{.processes = 32, .other_threads = 0};
   constexpr std::string_view more = ", ...";
   std::set<std::string> seen{""};
   std::string list;
-  for (const pid_t it : with_descendants(std::move(roots), inspected_max)) {
+  for (const pid_t it : with_descendants(std::move(roots), limits)) {
     std::string name = printable_name_of(it);
     if (!is_alive(it) || !seen.insert(name).second) continue;
     if (!list.empty()) name.insert(0, ", ");
@@ -90,7 +90,7 @@ bool has_inherited(const std::string& entry) {
 }
 
 void ProcessSet::add_trees(std::vector<pid_t> roots) {
-  for (const pid_t it : with_descendants(std::move(roots), entries_.size())) add(it);
+  for (const pid_t it : with_descendants(std::move(roots), {.processes = entries_.size()})) add(it);
 }
 
 void ProcessSet::add_children(pid_t parent) {

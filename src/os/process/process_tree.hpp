@@ -14,9 +14,15 @@ namespace duckduckgoose::os {
 
 inline constexpr std::size_t process_names_bytes_max = 64;
 
-/// Lists at most `limit` processes, each before its children. The children of main threads come
-/// first. To bound its time, the search covers at most four times `limit` other threads.
-[[nodiscard]] std::vector<pid_t> with_descendants(std::vector<pid_t> roots, std::size_t limit);
+/// Bounds the time that with_descendants() takes.
+struct WalkLimits {
+  std::size_t processes = 0;  ///< The most processes to list.
+  /// The most threads to search for children, apart from the main thread of each process.
+  std::size_t other_threads = 256;
+};
+
+/// Lists each process before its children. The children of main threads come first.
+[[nodiscard]] std::vector<pid_t> with_descendants(std::vector<pid_t> roots, WalkLimits limits);
 
 /// The distinct names of the live processes among `roots` and their descendants, in printable
 /// ASCII: "sh, pg_dump". A list that would exceed `process_names_bytes_max` ends in "...".

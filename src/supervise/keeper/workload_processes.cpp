@@ -20,8 +20,8 @@ namespace {
 /// Signals the command's group, and the descendants that have left it, as timeout(1) does. A
 /// stopped process would never act on the signal, so they are all resumed too.
 void interrupt(pid_t command, int number) {
-  constexpr std::size_t processes_max = 1024;
-  std::vector<pid_t> tree = os::with_descendants({command}, processes_max);
+  constexpr os::WalkLimits limits{.processes = 1024, .other_threads = 1024};
+  std::vector<pid_t> tree = os::with_descendants({command}, limits);
   std::erase_if(tree, [command](pid_t it) { return getpgid(it) == command; });
   for (const int signal : {number, SIGCONT}) {
     os::Containment::signal(command, signal);

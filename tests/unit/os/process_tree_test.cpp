@@ -49,21 +49,24 @@ TEST_F(Descendants, include_the_children_of_every_thread) {
   const pid_t first = start_child_in_thread();
   const pid_t second = start_child_in_thread();
   const pid_t third = start_child();
-  EXPECT_THAT(with_descendants({getpid()}, 10),
+  EXPECT_THAT(with_descendants({getpid()}, {.processes = 10}),
               testing::UnorderedElementsAre(getpid(), first, second, third));
 }
 
 TEST_F(Descendants, of_the_main_thread_come_first) {
   const pid_t child = start_child();
   start_child_in_thread();
-  EXPECT_THAT(with_descendants({getpid()}, 2), testing::ElementsAre(getpid(), child));
+  EXPECT_THAT(with_descendants({getpid()}, {.processes = 2}),
+              testing::ElementsAre(getpid(), child));
 }
 
 TEST_F(Descendants, are_sought_in_a_limited_number_of_threads) {
   start_idle_threads(8);
   const pid_t child = start_child_in_thread();
-  EXPECT_THAT(with_descendants({getpid()}, 2), testing::ElementsAre(getpid()));
-  EXPECT_THAT(with_descendants({getpid()}, 3), testing::ElementsAre(getpid(), child));
+  EXPECT_THAT(with_descendants({getpid()}, {.processes = 10, .other_threads = 8}),
+              testing::ElementsAre(getpid()));
+  EXPECT_THAT(with_descendants({getpid()}, {.processes = 10, .other_threads = 9}),
+              testing::ElementsAre(getpid(), child));
 }
 
 }  // namespace
