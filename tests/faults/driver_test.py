@@ -117,6 +117,16 @@ class Driver(unittest.TestCase):
         words = iter([HUNG, KILLED, HUNG])
         self.assert_exits(1, UNPLANNED, inject=lambda it, _: it.first_node.die(next(words)))
 
+    def test_a_hang_of_a_peer_does_not_excuse_a_death(self):
+        log = "the peer stopped responding\n" + KILLED
+        self.assert_exits(1, UNPLANNED, inject=lambda it, _: it.first_node.die(log))
+
+    def test_a_bystander_must_not_exit_even_with_code_0(self):
+        def inject(rounds, _fault):
+            rounds.first_node.kill()
+            rounds.first_node.start_as(["true"]).wait()
+        self.assert_exits(1, "exited with code 0", inject=inject)
+
     def test_a_victim_stays_down_until_its_round_ends_and_is_not_counted(self):
         words = iter([HUNG, KILLED, HUNG])
 

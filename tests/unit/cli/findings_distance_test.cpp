@@ -154,5 +154,24 @@ TEST_F(TimeoutAdvice, ignores_an_observer_that_is_too_slow_for_any_election_time
   expect_advice("2s", 3);
 }
 
+TEST_F(TimeoutAdvice, covers_an_earlier_lapse_that_was_longer_than_the_latest) {
+  lapses.push_back(lapses.front());
+  lapses.front().needed_promise_ms = 4000;
+  expect_advice("4s", 4);
+}
+
+TEST_F(TimeoutAdvice, is_not_given_for_a_lapse_that_the_current_timeout_would_prevent) {
+  lapses.back().needed_promise_ms = 1000;
+  expect_advice("3s", 3);
+}
+
+TEST_F(TimeoutAdvice, ignores_the_last_round_trip_of_a_voter_that_is_down) {
+  goose.diagnostics.slow_observers.clear();
+  goose.diagnostics.round_trips = {{c, 400ms}};
+  test::silence(results.nodes[2], QueryError::stuck, "did not respond in time");
+  goose.status->members[2].connected = false;
+  EXPECT_THAT(commands_in(results), testing::Contains(set_promise + "2s"));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli
