@@ -19,16 +19,22 @@ namespace {
 
 class Descendants : public testing::Test {
  protected:
-  void SetUp() override { prctl(PR_SET_CHILD_SUBREAPER, 1); }
+  void SetUp() override {
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    kill_descendants();  // Earlier tests in this process can leave children behind.
+  }
   void TearDown() override {
-    // Repeats the kill, because this process adopts the children of those that it has killed.
-    do {
-      kill_children();
-    } while (wait_for_child(-1) > 0);
+    kill_descendants();
     prctl(PR_SET_CHILD_SUBREAPER, 0);
     finished_.count_down();
   }
 
+  /// Repeats the kill, because this process adopts the children of those that it has killed.
+  static void kill_descendants() {
+    do {
+      kill_children();
+    } while (wait_for_child(-1) > 0);
+  }
   static pid_t start_child() {
     const pid_t child = fork();
     if (child == 0) _exit(pause());
