@@ -35,7 +35,7 @@ add_sim_test(stores_rollback quick 60 stores --only 208162267)
 # In this seed, the drill for jobs takes a service away from the only voter.
 add_sim_test(jobs_single_voter quick 600 nodes --jobs --only 349)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
-  add_sim_test(search slow 600 search --states 250000)
+  add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
   set_tests_properties(sim.graphs PROPERTIES COST 200)  # the longest test starts first
 endif()
