@@ -99,7 +99,9 @@ def enter(folder):
 
 def remove_containers():
     # `podman rm --all` works in parallel, and fails if containers share a network.
-    shell("podman ps --all --quiet | xargs -rn1 podman rm --force --ignore --depend --time 0; "
+    # An interrupted run can leave half-created containers, which only --external lists.
+    shell("podman ps --all --external --quiet | "
+          "xargs -rn1 podman rm --force --ignore --depend --time 0; "
           "podman volume prune --force; podman network prune --force")
 
 
