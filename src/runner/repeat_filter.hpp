@@ -46,8 +46,7 @@ class RepeatFilter {
   void report(const StateChange& change);
 
   Series series_;
-  StateChange current_{HookState::ready,
-                       {}};                ///< The latest change, whether or not it was reported.
+  StateChange current_;                    ///< The latest change, whether or not it was reported.
   HookState reported_ = HookState::ready;  ///< The state in the latest call of the hook.
   std::optional<Instant> wake_at_;         ///< When `current_` settles. None: it has settled.
   std::vector<StateChange> calls_;         ///< The result of the step in progress.
