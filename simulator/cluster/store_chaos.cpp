@@ -91,9 +91,13 @@ ChaosResult StoreChaos::run() {
   return result;
 }
 
-/// Starts the stopped runners, as a service manager would.
+/// Starts the stopped runners, as a service manager would. Only a sidecar has to honour the holds
+/// of its previous run, because a command dies with its runner (docs/external-stores.md).
 void StoreChaos::start_all() {
-  for (SimCluster::Runner* const it : runners_) static_cast<void>(it->start());
+  for (SimCluster::Runner* const it : runners_) {
+    const bool has_started = it->start();
+    if (has_started && clients_ && !has_sidecars_) clients_->forget_holds(it->machine);
+  }
 }
 
 void StoreChaos::act() {

@@ -25,6 +25,8 @@ class StoreClients {
 
   /// Starts the application on this machine.
   void start(fake::MachineIndex machine);
+  /// Makes this machine's application stop relying on the holds that it has received so far.
+  void forget_holds(fake::MachineIndex machine) { held_until_.erase(machine); }
 
   /// A machine other than `machine` whose application still relies on a hold. None: there is none.
   [[nodiscard]] std::optional<fake::MachineIndex> rival_of(fake::MachineIndex machine) const;

@@ -32,6 +32,8 @@ else()
 endif()
 # This seed tries a rollback that a spare could not notice, just before the holder is cut off.
 add_sim_test(stores_rollback quick 60 stores --only 208162267)
+# In this seed, a runner restarts and releases the lease during a hold of its dead command.
+add_sim_test(stores_dead_command quick 60 stores --only 4164005790)
 # In this seed, the drill for jobs takes a service away from the only voter.
 add_sim_test(jobs_single_voter quick 600 nodes --jobs --only 349)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
