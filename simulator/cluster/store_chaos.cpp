@@ -38,7 +38,7 @@ StoreChaos::StoreChaos(std::uint64_t seed)
       cluster_{prng_.next()} {
   cluster_.on_program = [this](const fake::Program& program) { see(program); };
   cluster_.world.programs.behaviour = [this](const fake::Program&) { return behaviour(); };
-  store_.on_change = [this](const std::string& text) { cluster_.tell("record " + text); };
+  store_.on_change = [this](const std::string& text) { see_record(text); };
   if (seed % 3 == 0) clients_.emplace(cluster_.world, Prng{seed}, wait_);
   const std::uint64_t many = 2 + prng_.below(machines_max - 1);
   for (std::size_t place = 0; place < many; ++place) add_runner(place);
@@ -202,9 +202,14 @@ void StoreChaos::clear_sky(ChaosResult& result) {
     start_all();
     return is_over() || working_count() > 0;
   };
-  if (!cluster_.run_until(is_there, holder_after(wait_))) {
+  bool has_holder = cluster_.run_until(is_there, holder_after(wait_));
+  // A runner that is backing off after a failure might be the only one to know the token of a lost
+  // record. It restores that token when it returns, which restarts everyone's wait (rule E6).
+  if (!has_holder && token_restored_at_ > began)
+    has_holder = cluster_.run_until(is_there, token_restored_at_ - began);
+  if (!has_holder) {
     return violate("a holder after the faults",
-                   "there is none after " + in_ms(holder_after(wait_)));
+                   "there is none after " + in_ms(cluster_.world.now() - began));
   }
   result.goose_after = static_cast<double>((cluster_.world.now() - began).count()) /
                        static_cast<double>(wait_.count());
@@ -262,6 +267,15 @@ fake::Behaviour StoreChaos::behaviour() {
   if (prng_.below(2) == 0) command.stops_after.reset();
   if (prng_.below(4) == 0) command.runs_for = prng_.up_to(wait_);
   return command;
+}
+
+void StoreChaos::see_record(const std::string& text) {
+  cluster_.tell("record " + text);
+  const auto record = elector::parse_record(text);
+  if (!record) return;
+  if (record->holder.empty() && record->token > stored_token_)
+    token_restored_at_ = cluster_.world.now();
+  stored_token_ = record->token;
 }
 
 void StoreChaos::see(const fake::Program& program) {

@@ -42,6 +42,7 @@ class StoreChaos {
   void expect_peace();
   void expect_patience();
   void expect_nothing_left();
+  void see_record(const std::string& text);
   void see(const fake::Program& program);
   [[nodiscard]] fake::Behaviour behaviour();
   [[nodiscard]] std::size_t working_count() const {
@@ -62,6 +63,8 @@ class StoreChaos {
   Token last_token_;
   std::string last_run_;                 ///< The runner that had `last_token_`.
   fake::MachineIndex last_machine_ = 0;  ///< The machine of `last_run_`.
+  Token stored_token_;                   ///< The token in the last valid record.
+  Instant token_restored_at_;            ///< When a record without a holder last raised it.
   std::size_t turns_ = 0;
   std::uint64_t faults_ = 0;
   bool is_calm_ = false;

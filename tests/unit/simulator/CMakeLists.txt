@@ -34,6 +34,8 @@ endif()
 add_sim_test(stores_rollback quick 60 stores --only 208162267)
 # In this seed, a runner restarts and releases the lease during a hold of its dead command.
 add_sim_test(stores_dead_command quick 60 stores --only 4164005790)
+# In this seed, the only runner that knows the token of a lost record is backing off.
+add_sim_test(stores_restored_token quick 60 stores --only 4164049752)
 # In this seed, the drill for jobs takes a service away from the only voter.
 add_sim_test(jobs_single_voter quick 600 nodes --jobs --only 349)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
