@@ -4,10 +4,11 @@ import datetime
 import json
 import os
 import pathlib
+import select
 import shutil
 import signal
 import socket
-import time
+import subprocess
 
 from tests.support import fake_node, harness, status_client
 from tests.support.secret_fixture import SecretTest
@@ -245,21 +246,36 @@ class WithFakeNode(SurveyTest):
         self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
         self.assertEqual([it.get("error") is None for it in answer["nodes"]].count(False), 1)
 
-    def test_200_unresponsive_nodes_are_queried_concurrently(self):
-        first = self.servers[0]
-        for number in range(1, 201):
+    def add_unresponsive_nodes(self, count):
+        """Returns their listening sockets."""
+        listeners = []
+        for number in range(1, count + 1):
             silent = socket.create_server((f"127.0.0.{number}", 0))
             self.addCleanup(silent.close)
+            listeners.append(silent)
             address = "{}:{}".format(*silent.getsockname())
             self.members.append({"id": f"{number + 99:016x}", "address": address, "voter": False,
                                  "connected": False})
-        self.answer(first, 0)
-        began = time.monotonic()
+        self.answer(self.servers[0], 0)
+        return listeners
+
+    def test_200_unresponsive_nodes_are_all_reported(self):
+        first = self.servers[0]
+        self.add_unresponsive_nodes(200)
         code, found, answer = self.survey(None, "--node", first.address, "--timeout", "5s")
         self.assertEqual((code, found), (WRONG, {"unreachable"}))
         self.assertEqual(sum(len(it["nodes"]) for it in answer["findings"]), 200)
-        self.assertLess(time.monotonic() - began, 15,
-                        "expected `status --all` to query the 200 nodes concurrently")
+
+    def test_200_unresponsive_nodes_are_queried_concurrently(self):
+        listeners = self.add_unresponsive_nodes(200)
+        # No query times out during the test, so none can make room for another.
+        command = self.enterContext(subprocess.Popen(
+            [harness.PROGRAM, "status", "--all", "--node", self.servers[0].address,
+             "--timeout", "10m"], env=harness.environment()))
+        self.addCleanup(command.kill)
+        harness.until("`status --all` has connected to all 200 nodes",
+                      lambda: len(select.select(listeners, [], [], 0)[0]) == 200)
+        self.assertIsNone(command.poll())
 
 
 if __name__ == "__main__":
