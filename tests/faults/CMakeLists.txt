@@ -1,4 +1,4 @@
-foreach(name driver failure_report history overlap status_client watch)
+foreach(name driver failure_report history overlap status_client watch worker_output)
   ddg_add_python_test(faults.${name} ${name}_test.py)
 endforeach()
 

@@ -41,6 +41,10 @@ for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
     if signal.getsignal(number) is signal.SIG_IGN:
         signal.signal(number, signal.default_int_handler)
 
+# With this variable, print() writes each word separately, so the lines of processes that share a
+# log would interleave.
+os.environ.pop("PYTHONUNBUFFERED", None)
+
 USAGE, NOBODY, IN_USE, DISK, TRY_AGAIN, PROTOCOL, CONFIGURATION = 2, 69, 73, 74, 75, 76, 78
 
 

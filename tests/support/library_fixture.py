@@ -23,7 +23,9 @@ class Worker(harness.Node):
                              LD_LIBRARY_PATH=library_folder(), PYTHONPATH=ROOT / "library")
 
     def lines(self, start):
-        return [it for it in self.words().splitlines() if it.startswith(start)]
+        """Returns the lines that begin with `start`, except one that is still being written."""
+        *complete, _ = self.words().split("\n")
+        return [it for it in complete if it.startswith(start)]
 
     def until_line(self, start, times=1):
         """Waits until `times` lines begin with `start`, and returns the last such line."""
