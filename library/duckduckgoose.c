@@ -416,6 +416,27 @@ static void set_trouble(ddg_election* e, int trouble) {
   e->trouble = trouble;
 }
 
+// Never suggest simply starting a node. Each replica's node would then create a cluster of its own,
+// and every replica would lead.
+static void explain_missing_node(ddg_election* e) {
+  char paths[places_max * (path_max + sizeof " or ")] = "";
+  for (int i = 0; i < places_max && e->places[i][0] != '\0'; ++i) {
+    const size_t size = strlen(paths);
+    snprintf(paths + size, sizeof paths - size, "%s%s", i == 0 ? "" : " or ", e->places[i]);
+  }
+  if (e->runner[0] == '\0') {
+    snprintf(e->rules.why, line_max,
+             "no node is listening on %s; this program needs a local node in the same cluster as "
+             "the other replicas, or a sidecar with --library-socket",
+             paths);
+  } else {
+    snprintf(e->rules.why, line_max,
+             "this program joined service %s, but its runner is for service %s, and no node is "
+             "listening on %s; join the name that the runner has in --name",
+             e->rules.name, e->runner, paths);
+  }
+}
+
 static void dial(ddg_election* e, int64_t now) {
   char hello[line_max];
   write_hello(&e->rules, hello);
@@ -432,16 +453,7 @@ static void dial(ddg_election* e, int64_t now) {
   // A node that is only starting or restarting is listening before the backoff reaches its limit.
   set_trouble(e, e->rules.until == 0 && e->pause >= 1000 * MS ? ENOENT : 0);
   try_later(e, now);
-  if (e->rules.until != 0) return;
-  if (e->runner[0] == '\0') {
-    snprintf(e->rules.why, line_max, "no node is listening on %s; start one with `duckduckgoose`",
-             e->places[0]);
-  } else {
-    snprintf(e->rules.why, line_max,
-             "this program joined service %s, but its runner is for service %s, and no node is "
-             "listening on %s; join the name that the runner has in --name",
-             e->rules.name, e->runner, e->places[0]);
-  }
+  if (e->rules.until == 0) explain_missing_node(e);
 }
 
 static void hear(ddg_election* e, int64_t now, const char* line) {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -119,10 +120,14 @@ func main() {
 	if port == "" {
 		port = "4001"
 	}
-	paths := []string{"/run/duckduckgoose/" + port + ".sock",
-		os.Getenv("XDG_RUNTIME_DIR") + "/duckduckgoose/" + port + ".sock",
-		os.Getenv("DUCK_DATA") + "/runners.sock"}
-	hint := "start one with `duckduckgoose`"
+	paths := []string{"/run/duckduckgoose/" + port + ".sock"}
+	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {
+		paths = append(paths, dir+"/duckduckgoose/"+port+".sock")
+	}
+	if dir := os.Getenv("DUCK_DATA"); dir != "" {
+		paths = append(paths, dir+"/runners.sock")
+	}
+	hint := "this program needs a local node in the same cluster as the other replicas"
 	// `run --warm` provides a socket, but only for the service whose lease it holds.
 	if line, its := os.Getenv("DUCK_LINE"), os.Getenv("DUCK_NAME"); line != "" && its == name {
 		paths = []string{line}
@@ -141,7 +146,7 @@ func main() {
 		}
 		if failures++; failures == 75 {
 			fmt.Fprintf(os.Stderr, "cannot request service %s: no node is listening on %s; %s\n",
-				name, paths[0], hint)
+				name, strings.Join(paths, " or "), hint)
 		}
 	}
 }

@@ -5,12 +5,12 @@ const net = require("net");
 const name = process.argv[2] || "mail";
 const port = process.env.DUCK_PORT || 4001;
 // `run --warm` provides a socket, but only for the service whose lease it holds.
-const { DUCK_LINE, DUCK_NAME } = process.env;
+const { DUCK_DATA, DUCK_LINE, DUCK_NAME, XDG_RUNTIME_DIR } = process.env;
 const paths = DUCK_LINE && DUCK_NAME === name ? [DUCK_LINE] : [`/run/duckduckgoose/${port}.sock`,
-  `${process.env.XDG_RUNTIME_DIR}/duckduckgoose/${port}.sock`,
-  `${process.env.DUCK_DATA}/runners.sock`];
+  XDG_RUNTIME_DIR && `${XDG_RUNTIME_DIR}/duckduckgoose/${port}.sock`,
+  DUCK_DATA && `${DUCK_DATA}/runners.sock`].filter(Boolean);
 const hint = DUCK_LINE && DUCK_NAME !== name ? `this program's runner is for service ${DUCK_NAME}`
-  : "start one with `duckduckgoose`";
+  : "this program needs a local node in the same cluster as the other replicas";
 const run = require("crypto").randomBytes(16).toString("hex");
 
 const now = () => Number(process.hrtime.bigint() / 1000n); // Microseconds.
@@ -82,7 +82,8 @@ function connect(index = 0) {
     const next = line === socket ? 0 : (index + 1) % paths.length;
     failures = line === socket ? 0 : failures + 1;
     if (failures === 75) {
-      console.error(`cannot request service ${name}: no node is listening on ${paths[0]}; ${hint}`);
+      const tried = paths.join(" or ");
+      console.error(`cannot request service ${name}: no node is listening on ${tried}; ${hint}`);
     }
     line = null;
     setTimeout(connect, 20, next);

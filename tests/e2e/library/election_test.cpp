@@ -67,7 +67,9 @@ TEST(Election, why_reports_that_no_node_is_listening_on_the_socket) {
   ddg_options options{};
   options.where = "/nowhere.sock";
   Election mail{"mail", options};
-  EXPECT_EQ(mail.why(), "no node is listening on /nowhere.sock; start one with `duckduckgoose`");
+  EXPECT_EQ(mail.why(),
+            "no node is listening on /nowhere.sock; this program needs a local node in the same "
+            "cluster as the other replicas, or a sidecar with --library-socket");
   EXPECT_FALSE(mail.wait_for(1ms));
 }
 

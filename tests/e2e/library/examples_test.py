@@ -86,6 +86,16 @@ class Examples(WorkersTest):
         self.assertEqual(program.wait(), 0, program.words())
         program.until_line("writing the report with token")
 
+    def check_warning_without_a_node(self, *command):
+        node = self.node()
+        warning = self.worker(node, *command).until_line("cannot request")
+        self.assertIn(f" /run/duckduckgoose/{node.port}.sock or ", warning)
+        self.assertIn(f" or {node.data}/runners.sock", warning)
+        self.assertIn("needs a local node in the same cluster as the other replicas", warning)
+
+    def test_warning_without_a_node_names_the_sockets_and_the_cluster(self):
+        self.check_warning_without_a_node(*self.script("worker.py"))
+
     def check_client(self, *command):
         """Checks that a client without the library hands the service over and gets it back."""
         nodes = self.cluster(3)
@@ -98,6 +108,7 @@ class Examples(WorkersTest):
             self.assertEqual(nodes[0].command("handover", "--name", "mail")[0], 0)
             to.until_line(start, times)
         self.check_under_runner(*command, "mail")
+        self.check_warning_without_a_node(*command, "mail")
 
     def warm(self, name, *command):
         """Runs `command` under a runner for `name` with a store of its own, and without a node."""
