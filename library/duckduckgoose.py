@@ -31,6 +31,8 @@ import time
 from types import CodeType, FrameType
 from typing import AsyncIterator, Callable, Iterator, Optional, Union
 
+__version__ = "0.7.0"
+
 _Where = Union[str, int, "os.PathLike[str]", None]
 _INT_MAX = 2**31 - 1
 _STOP_TIME = 8.0

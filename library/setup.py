@@ -3,10 +3,14 @@
 Type checkers need the py.typed marker (PEP 561), which a package can have but a module cannot.
 """
 
+import os
 import pathlib
 
 from setuptools import Extension, setup
 from setuptools.command.build_ext import build_ext
+
+# An editable installation builds the package here, and adds this directory to sys.path.
+EDITABLE = pathlib.Path("build/editable")
 
 
 class BuildPackage(build_ext):
@@ -15,10 +19,21 @@ class BuildPackage(build_ext):
         return fullname.replace(".", "/") + ".so"
 
     def run(self) -> None:
+        package = pathlib.Path(EDITABLE if self.inplace else self.build_lib, "duckduckgoose")
+        package.mkdir(parents=True, exist_ok=True)
         super().run()
-        package = pathlib.Path(self.build_lib, "duckduckgoose")
-        self.copy_file("duckduckgoose.py", str(package / "__init__.py"))
+        module = package / "__init__.py"
+        module.unlink(missing_ok=True)
+        if self.inplace:
+            module.symlink_to(os.path.relpath("duckduckgoose.py", package))
+        else:
+            self.copy_file("duckduckgoose.py", str(module))
         (package / "py.typed").touch()
+
+    def get_output_mapping(self) -> dict[str, str]:
+        """Lists the files that setuptools links to in its strict editable mode."""
+        files = EDITABLE.glob("duckduckgoose/*.*") if self.inplace else ()
+        return {str(self.build_lib / it.relative_to(EDITABLE)): str(it) for it in files}
 
 
 # The library runs a thread, so dlclose() must not unload it.
@@ -26,4 +41,7 @@ LIBRARY = Extension("duckduckgoose.libduckduckgoose", ["duckduckgoose.c"],
                     depends=["duckduckgoose.h"], libraries=["rt"], extra_compile_args=["-pthread"],
                     extra_link_args=["-pthread", "-Wl,-z,nodelete"])
 
-setup(ext_modules=[LIBRARY], packages=[], cmdclass={"build_ext": BuildPackage})
+EDITABLE.mkdir(parents=True, exist_ok=True)
+# No syntax for the licence in pyproject.toml suits both old and new versions of setuptools.
+setup(license="Apache-2.0", ext_modules=[LIBRARY], packages=[], package_dir={"": str(EDITABLE)},
+      cmdclass={"build_ext": BuildPackage})
