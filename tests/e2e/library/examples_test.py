@@ -81,6 +81,21 @@ class Examples(WorkersTest):
             program = self.worker(self.node(), *command)
             self.assertEqual(program.wait(), 0, program.words())
 
+    def test_portable_application_leads_on_linux(self):
+        self.assertEqual(self.check_turns(self.script("portable.py"), "sending mail"), 0)
+
+    def test_portable_application_needs_the_package_only_on_linux(self):
+        def start(platform):
+            return self.worker(self.node(), sys.executable, "-B", "-c", f"""if True:
+                import runpy, sys
+                sys.platform, sys.modules["duckduckgoose"] = {platform!r}, None
+                runpy.run_path({str(EXAMPLES / "portable.py")!r})""")
+        mac, linux = start("darwin"), start("linux")
+        mac.until_line("serving requests")
+        self.assertIn("not sending mail", mac.words())
+        self.assertEqual(linux.wait(), 1)
+        self.assertIn("ModuleNotFoundError", linux.words())
+
     def test_report_job_runs_and_exits(self):
         program = self.worker(self.first(), *self.script("report.py"))
         self.assertEqual(program.wait(), 0, program.words())
@@ -158,7 +173,7 @@ class Examples(WorkersTest):
         pages = PAGE + "".join((ROOT / it).read_text(encoding="utf-8")
                                for it in ("README.md", "docs/applications.md"))
         blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", pages, re.MULTILINE | re.DOTALL)
-        self.assertEqual(len(blocks), 11)
+        self.assertEqual(len(blocks), 12)
         for block in blocks:
             self.assertIn(block, files)
 
