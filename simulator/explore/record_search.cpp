@@ -80,6 +80,7 @@ void crash_runner(RecordMachine& machine, const std::string& name, Instant now) 
   machine.volunteers = true;
   machine.has_inherited_hold = false;
   machine.claim.reset();
+  machine.programs.forget_grants();
 }
 
 }  // namespace
@@ -93,9 +94,11 @@ RecordSearch::RecordSearch(const RecordWorld& world) : world_(world) {
       first.machines.push_back({.is_fast = (clocks >> place & 1U) != 0});
       static_cast<void>(make(first, Move::Kind::start, place));
     }
-    if (world.has_sidecars) {
+    first.machines[0].programs = RecordPrograms{world.programs, wait_of(0)};
+    if (world.has_sidecars || world.programs > 0) {
       using Kind = Move::Kind;
-      for (const Kind kind : {Kind::read, Kind::write, Kind::arrive, Kind::read, Kind::hold}) {
+      const Kind grant = world.has_sidecars ? Kind::hold : Kind::request;
+      for (const Kind kind : {Kind::read, Kind::write, Kind::arrive, Kind::read, grant}) {
         static_cast<void>(make(first, kind, 0));
       }
     }
@@ -147,6 +150,11 @@ void RecordSearch::go_on_from(const Next& from) {
     if (left.holds > 0) try_move(from, Kind::hold, place);
     if (left.dampenings > 0) try_move(from, Kind::dampen, place);
     if (left.crashes > 0) try_move(from, Kind::crash, place);
+  }
+  for (std::size_t program = 0; program < world_.programs; ++program) {
+    try_move(from, Kind::request, program);
+    try_move(from, Kind::finish, program);
+    if (left.misses > 0) try_move(from, Kind::miss_response, program);
   }
 }
 
@@ -206,9 +214,36 @@ bool RecordSearch::make(RecordState& state, Move::Kind kind, std::size_t place) 
       return true;
     case Move::Kind::restore:
       return restore(state);
+    case Move::Kind::request:
+    case Move::Kind::miss_response:
+    case Move::Kind::finish:
+      return make_for_program(state, kind, place);
     default:
       return make_at(state, kind, place);
   }
+}
+
+bool RecordSearch::make_for_program(RecordState& state, Move::Kind kind, std::size_t program) {
+  RecordMachine& machine = state.machines[0];
+  if (kind == Move::Kind::finish) return machine.programs.finish(program);
+  if (!machine.claim) return false;
+  const bool is_missed = kind == Move::Kind::miss_response;
+  if (is_missed) --state.left.misses;
+  machine.programs.request(program, state.now(0), *machine.claim, is_missed);
+  return true;
+}
+
+/// A restarted runner does not know about a command that survives from its previous start. A
+/// sidecar that serves the library never reclaims its lease (rule L9).
+void RecordSearch::start_runner(RecordState& state, std::size_t place) const {
+  RecordMachine& machine = state.machines[place];
+  const bool is_clean =
+      machine.starts > 0 && state.now(place) >= machine.orphan_until && world_.programs == 0;
+  const std::string previous_name = is_clean ? name_of_runner(place, machine.starts) : "";
+  machine.claim.emplace(
+      elector::LeaseElector::Settings{.own_name = name_of_runner(place, ++machine.starts),
+                                      .previous_name = previous_name,
+                                      .ttl = wait_of(place)});
 }
 
 bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t place) {
@@ -226,6 +261,7 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       return write(state, place, *machine.claim);
     case Move::Kind::end:
       machine.claim->end_turn("ended");
+      machine.programs.follow(*machine.claim);
       return true;
     case Move::Kind::look:
       --left.handovers;
@@ -246,21 +282,14 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       return true;
     case Move::Kind::crash:
       --left.crashes;
-      if (world_.has_sidecars) machine.claim->end_turn("died");
+      if (world_.has_sidecars || world_.programs > 0) machine.claim->end_turn("died");
       crash_runner(machine, name_of_runner(place, machine.starts), now);
       return true;
-    case Move::Kind::start: {
-      // A restarted runner does not know about a command that survives from its previous start.
-      const bool is_clean = machine.starts > 0 && now >= machine.orphan_until;
-      const std::string previous_name = is_clean ? name_of_runner(place, machine.starts) : "";
-      machine.claim.emplace(
-          elector::LeaseElector::Settings{.own_name = name_of_runner(place, ++machine.starts),
-                                          .previous_name = previous_name,
-                                          .ttl = wait_of(place)});
+    case Move::Kind::start:
+      start_runner(state, place);
       return true;
-    }
     case Move::Kind::free_for_dead: {
-      if (!state.store.record || now < machine.orphan_until) return false;
+      if (!state.store.record || now < machine.orphan_until || world_.programs > 0) return false;
       const std::string& holder = state.store.record->holder;
       const bool is_living = machine.claim && holder == name_of_runner(place, machine.starts);
       if (is_living || elector::machine_of(holder) != name_of(id_of(place, 0))) return false;
@@ -283,6 +312,7 @@ void RecordSearch::read(RecordState& state, std::size_t place,
   const bool had_turn = claim.until().has_value();
   claim.on_read(state.now(place), read_result);
   if (world_.has_sidecars) inherit_hold(state.machines[place], state.now(place));
+  state.machines[place].programs.follow(claim);
   if (had_turn || !claim.until()) return;
   if (claim.token() <= state.token) {
     violate("token",
@@ -316,6 +346,12 @@ void RecordSearch::check(const RecordState& state) {
     if (!is_held || count == 0 || state.runs(place)) continue;
     violate("hold", who + " has a turn during a hold of " + name_of(id_of(place, 0)), state);
   }
+  const RecordPrograms& programs = state.machines[0].programs;
+  const std::size_t working = programs.working(state.now(0));
+  if (working > 1) violate("one program", "two programs are working on n1", state);
+  if (working > 0 && count > 0 && !state.runs(0))
+    violate("grant", who + " has a turn while a program is working on n1", state);
+  if (programs.has_reused_token()) violate("token", "two programs had the same token", state);
 }
 
 /// Checks liveness once the faults stop, with machine `off` staying dead. All processes that dead
@@ -325,6 +361,8 @@ void RecordSearch::check_that_a_command_runs(RecordState state, std::size_t off)
     replace(state, state.writes.back().swap.record);
     state.writes.clear();
   };
+  // A grant can delay the release by a whole wait, which is two steps per promise.
+  const int steps_per_promise = steps_to_command + (world_.programs > 0 ? 2 : 0);
   state.writes.clear();
   for (RecordMachine& it : state.machines) it.orphan_until = Instant{};
   for (int step = 0; !violation_; ++step, ++state.step) {
@@ -342,7 +380,7 @@ void RecordSearch::check_that_a_command_runs(RecordState state, std::size_t off)
       }
       if (claim.until()) return;
     }
-    if (step > steps_to_command * std::ranges::max(world_.waits)) {
+    if (step > steps_per_promise * std::ranges::max(world_.waits)) {
       return violate("vacant", "no command runs any more", state);
     }
   }
@@ -351,74 +389,6 @@ void RecordSearch::check_that_a_command_runs(RecordState state, std::size_t off)
 void RecordSearch::violate(std::string invariant, std::string what, const RecordState& state) {
   if (violation_) return;
   violation_ = Violation{std::move(invariant), std::move(what), TrueTime{state.step * fast_step}};
-}
-
-std::vector<RecordSearch::Index> RecordSearch::path_to_last() const {
-  std::vector<Index> path{static_cast<Index>(moves_.size() - 1)};
-  while (moves_[path.back()].kind != Move::Kind::begin) path.push_back(moves_[path.back()].parent);
-  std::ranges::reverse(path);
-  return path;
-}
-
-std::string RecordSearch::story() const {
-  std::string text;
-  for (const Index index : path_to_last()) text += "  " + text_of(moves_[index]) + "\n";
-  return text;
-}
-
-std::string RecordSearch::text_of(const Move& move) const {
-  const std::string who = name_of(id_of(move.place, 0));
-  switch (move.kind) {
-    case Move::Kind::begin: {
-      std::string text = world_.has_sidecars ? "n1 has granted a hold" : "the record is free";
-      text += ". Clocks:";
-      for (std::size_t place = 0; place < world_.waits.size(); ++place) {
-        text += (move.place >> place & 1U) != 0 ? " fast" : " slow";
-      }
-      return text;
-    }
-    case Move::Kind::time:
-      return "half a promise passes";
-    case Move::Kind::read:
-      return who + " reads the record";
-    case Move::Kind::read_old:
-      return who + " reads the record before the present one";
-    case Move::Kind::write:
-      return who + " writes";
-    case Move::Kind::arrive:
-      return "the write of " + who + " arrives";
-    case Move::Kind::arrive_and_repeat:
-      return "the write of " + who + " arrives, and comes again later";
-    case Move::Kind::lose:
-      return "the write of " + who + " is lost";
-    case Move::Kind::end:
-      return "the command of " + who + " is dead";
-    case Move::Kind::look:
-      return who + " looks for an heir, or looks no more";
-    case Move::Kind::ask:
-      return "an operator asks for an heir";
-    case Move::Kind::stop:
-      return who + " does not want the record any more, or wants it again";
-    case Move::Kind::hold:
-      return who + " grants a hold";
-    case Move::Kind::dampen:
-      return who + " stops or resumes volunteering as a successor";
-    case Move::Kind::crash:
-      return "the runner of " + who + " dies";
-    case Move::Kind::start:
-      return "the runner of " + who + " starts again";
-    case Move::Kind::free_for_dead:
-      return "the keeper of " + who + " frees the record of a dead runner";
-    case Move::Kind::drop:
-      return "somebody deletes the record";
-    case Move::Kind::back_up:
-      return "somebody makes a backup";
-    case Move::Kind::restore:
-      return "the backup comes back";
-    case Move::Kind::clear:
-      return "somebody clears the holder";
-  }
-  std::unreachable();
 }
 
 }  // namespace duckduckgoose::sim

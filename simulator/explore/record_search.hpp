@@ -16,8 +16,9 @@ namespace duckduckgoose::sim {
 
 /// Explores every interleaving of machines that share a record (elector::LeaseElector) and a store
 /// that loses writes, delays them and returns stale reads. It checks that in every state at most
-/// one command is alive, tokens increase and no machine has a turn during another machine's hold,
-/// and that a command would soon run if the faults stopped, even if one machine never came back.
+/// one command is alive, tokens increase and no machine has a turn during another machine's hold or
+/// while its program is working, and that a command would soon run if the faults stopped, even if
+/// one machine never came back.
 class RecordSearch {
  public:
   explicit RecordSearch(const RecordWorld& world);
@@ -36,7 +37,7 @@ class RecordSearch {
  private:
   using Index = std::uint32_t;
 
-  /// An event. `place` is the index of a machine or of a write in flight.
+  /// An event. `place` is the index of a machine, of a write in flight, or of one of n1's programs.
   struct Move {
     enum class Kind : std::uint8_t {
       begin,
@@ -59,7 +60,10 @@ class RecordSearch {
       drop,
       back_up,
       restore,
-      clear
+      clear,
+      request,
+      miss_response,
+      finish
     };
     Kind kind = Kind::begin;
     std::uint8_t place = 0;
@@ -74,6 +78,9 @@ class RecordSearch {
   void try_move(const Next& from, Move::Kind kind, std::size_t place = 0);
   [[nodiscard]] bool make(RecordState& state, Move::Kind kind, std::size_t place);
   [[nodiscard]] bool make_at(RecordState& state, Move::Kind kind, std::size_t place);
+  [[nodiscard]] static bool make_for_program(RecordState& state, Move::Kind kind,
+                                             std::size_t program);
+  void start_runner(RecordState& state, std::size_t place) const;
   void read(RecordState& state, std::size_t place, const elector::ReadResult& read_result);
   [[nodiscard]] static bool write(RecordState& state, std::size_t place,
                                   elector::LeaseElector& claim);

@@ -70,11 +70,12 @@ class Numbers {
 void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordState& state,
                Instant now, const Numbers& number) {
   const auto& [own_name, previous_name, wants_lease, sought_successor, asked, must_free, why, seen,
-               since, top, write, until, turn, is_late, held_until, volunteers] = claim.state();
+               since, top, write, until, turn, is_late, held_until, volunteers, granted_until] =
+      claim.state();
   const auto left = [now](Instant at) { return std::max(at - now, Duration{0}); };
   print.add(previous_name, wants_lease, sought_successor, number.of(asked), must_free,
             until.has_value());
-  print.add(left(held_until), volunteers);
+  print.add(left(held_until), volunteers, left(granted_until));
   if (until) print.add(left(*until), number.of(turn.token));
   if (may_go_back(state)) print.add(number.of(top));
   // The record that a machine has read matters only while the machine can still overwrite it.
@@ -109,6 +110,17 @@ const std::vector<RecordWorld>& record_worlds() {
        .writes_max = 1,
        .limits = {.crashes = 2, .stops = 1, .holds = 1},
        .has_sidecars = true},
+      {.name = "record_library",
+       .waits = {2, 2},
+       .writes_max = 1,
+       .limits = {.handovers = 1, .misses = 1},
+       .programs = 2},
+      {.name = "record_library_faults",
+       .waits = {2, 2},
+       .writes_max = 1,
+       .limits = {.crashes = 1, .deletions = 1},
+       .shows_old = true,
+       .programs = 2},
       {.name = "record_three", .waits = {1, 1, 1}, .limits = {.crashes = 1, .handovers = 1}},
       {.name = "record_three_deleted", .waits = {1, 1, 1}, .limits = {.deletions = 1}},
   };
@@ -139,7 +151,7 @@ std::uint64_t print_of(const RecordState& state) {
   Hasher print;
   print.add(left.crashes, left.handovers, left.requests, left.stops, left.deletions, left.backups,
             left.edits, number.of(state.token), number.writes(), state.backup.has_value());
-  print.add(left.holds, left.dampenings);
+  print.add(left.holds, left.dampenings, left.misses);
   for (const elector::ReadResult* it :
        {&state.store, &state.before, state.backup ? &*state.backup : nullptr}) {
     print.add(it != nullptr && it->record ? number.print(*it->record) : 0);
@@ -153,6 +165,7 @@ std::uint64_t print_of(const RecordState& state) {
     for (const auto& [runner, until] : it.keeper_holds) {
       if (now < until) print.add(runner, until - now);
     }
+    print.add(it.programs.print(now));
     if (it.claim) add_claim(print, *it.claim, state, now, number);
   }
   return print.value();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "elector/lease_elector.hpp"
+#include "explore/record_programs.hpp"
 
 namespace duckduckgoose::sim {
 
@@ -25,6 +26,7 @@ struct RecordTally {
   /// The holder grants the longest possible hold to an application that survives its runner.
   std::uint8_t holds = 0;
   std::uint8_t dampenings = 0;  ///< A machine stops or resumes volunteering as a successor.
+  std::uint8_t misses = 0;      ///< A program disconnects before it has read a response.
 };
 
 /// A few machines that share one record, and the bounds of an exhaustive search over them. Their
@@ -40,6 +42,9 @@ struct RecordWorld {
   /// The runners have no command, so a turn ends when its runner dies. The search starts after n1
   /// has granted the first hold, because a short search would otherwise not reach the next turn.
   bool has_sidecars = false;
+  /// The runners are sidecars that serve the library, and n1 has this many programs. The search
+  /// starts after the first program has begun to work.
+  std::size_t programs = 0;
 };
 [[nodiscard]] const std::vector<RecordWorld>& record_worlds();
 
@@ -55,6 +60,7 @@ struct RecordMachine {
   Instant held_until{};             ///< The application relies on a hold until then.
   /// The end of the last hold that each dead runner reported to its keeper, by the runner's name.
   std::map<std::string, Instant> keeper_holds{};
+  RecordPrograms programs{};
 };
 
 /// A write on its way to the store.

@@ -42,9 +42,7 @@ void LeaseElector::on_read(Instant now, const ReadResult& read_result) {
   highest_token_ = std::max(highest_token_, record.token);
   if (!is_own_record()) must_release_ = false;
   if (!until_) return;
-  const bool is_anothers =
-      !record.holder.empty() && !is_own_record() && record.token == turn_record_.token;
-  if (is_anothers || record.token > turn_record_.token) until_ = std::min(*until_, now);
+  if (is_superseded()) until_ = std::min(*until_, now);
   // Act on each request only once. Otherwise a handover that found no successor would start again.
   if (is_own_record() && !record.handover_to.empty() &&
       std::exchange(handover_nonce_, record.nonce) != record.nonce) {
@@ -88,6 +86,7 @@ std::optional<LeaseElector::Write> LeaseElector::next_write(Instant now, Token w
     return Write{.record = {.token = highest_token_, .ttl = settings_.ttl}};
   }
   if (until_) return must_renew(now) ? std::optional{renewal()} : std::nullopt;
+  if (now < granted_until_) return std::nullopt;
   if (is_own_record() && (must_release_ || !wants_lease_)) {
     if (now < held_until_) return std::nullopt;
     return Write{.record = released_record()};
@@ -165,6 +164,14 @@ Instant LeaseElector::next_read_at(Instant now, bool is_watched) const {
 bool LeaseElector::has_successor() const {
   return until_ && !sought_successor_.empty() && is_own_record() &&
          !last_read_->record->successor.empty();
+}
+
+bool LeaseElector::is_superseded() const {
+  if (!last_read_ || !last_read_->record) return false;
+  const LeaseRecord& record = *last_read_->record;
+  const bool is_anothers =
+      !record.holder.empty() && !is_own_record() && record.token == turn_record_.token;
+  return is_anothers || record.token > turn_record_.token;
 }
 
 bool LeaseElector::may_hold(Instant now) const {

@@ -110,6 +110,9 @@ class LeaseElector {
   /// Delays any release of the record until this time.
   void hold_until(Instant until) { held_until_ = std::max(held_until_, until); }
   [[nodiscard]] Instant held_until() const { return held_until_; }
+  /// Until this time, the record is neither released nor acquired again. Unlike a hold, a grant to
+  /// a program (LibraryGranter) can be shortened.
+  void set_granted_until(Instant until) { granted_until_ = until; }
 
   /// Processes the result of a read. `now` is when the response arrived.
   void on_read(Instant now, const ReadResult& read_result);
@@ -133,6 +136,8 @@ class LeaseElector {
   [[nodiscard]] const std::string& sought_successor() const { return sought_successor_; }
   /// True if a successor has accepted this holder's handover request, so the command must stop.
   [[nodiscard]] bool has_successor() const;
+  /// True if the last read shows that another machine has had a turn since token() (rule E8).
+  [[nodiscard]] bool is_superseded() const;
   /// True if the previous holder timed out instead of releasing the record. Its machine might then
   /// still have whatever its command set up, such as an IP address.
   [[nodiscard]] bool took_over_expired() const { return took_over_expired_; }
@@ -149,7 +154,7 @@ class LeaseElector {
     return std::tie(settings_.own_name, settings_.previous_name, wants_lease_, sought_successor_,
                     handover_nonce_, must_release_, end_reason_, last_read_, version_since_,
                     highest_token_, pending_write_, until_, turn_record_, took_over_expired_,
-                    held_until_, volunteers_);
+                    held_until_, volunteers_, granted_until_);
   }
 
   /// This machine's last write. It is kept until a read confirms it or shows that another write
@@ -197,7 +202,8 @@ class LeaseElector {
   /// The record that this machine wrote when it last acquired the lease.
   LeaseRecord turn_record_;
   bool took_over_expired_ = false;
-  Instant held_until_;  ///< The end of the latest hold.
+  Instant held_until_;     ///< The end of the latest hold.
+  Instant granted_until_;  ///< The end of the latest grant to a program.
 };
 
 }  // namespace duckduckgoose::elector
