@@ -113,6 +113,7 @@ Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call
     if (!port) return std::unexpected(port.error());
     it.probe_port_ = static_cast<std::uint16_t>(*port);
   }
+  it.library_socket_ = call.values.find(Opt::library_socket).value_or(SettingValue{}).text;
   return it;
 }
 
@@ -144,7 +145,8 @@ Expected<runner::StoreSettings> Elector::start() {
       .ttl = lease_,
       .open = std::bind_front(&Elector::open_store, this),
       .release_address = {},
-      .probe_port = probe_port_};
+      .probe_port = probe_port_,
+      .library_socket = library_socket_};
   mailbox_ = make_mailbox(store.release_address);
   if (!mailbox_.is_open()) return refuse(exit_code::system, os::last_error("socket"));
   return store;
@@ -186,6 +188,26 @@ void Elector::release_lease(const runner::StoreSettings& store, const std::strin
   loop.on_signal([&loop](int /*signal*/) { loop.stop(); });
   const runner::LeaseReleaser free{loop, store, run_id, log_error, [&loop] { loop.stop(); }};
   loop.run();
+}
+
+Expected<void> check_library_socket(const ParsedCommand& call) {
+  const auto given = call.values.find(Opt::library_socket);
+  if (!given) return {};
+  if (!call.values.find(Opt::elector)) {
+    return invalid_value_error(
+        *given, "this option requires --elector; without a store, the node serves the library");
+  }
+  if (!call.program.empty()) {
+    return invalid_value_error(*given,
+                               "this option is for a sidecar, which runs no command; start "
+                               "your program separately");
+  }
+  if (given->text.starts_with('/') && !given->text.ends_with('/') &&
+      given->text.size() < sizeof(sockaddr_un::sun_path))
+    return {};
+  return quoted_value_error(*given,
+                            "expected an absolute path of at most 107 bytes, such as "
+                            "/run/duckduckgoose/4001.sock");
 }
 
 std::string find_store(ParsedCommand& call) {

@@ -21,9 +21,9 @@ namespace duckduckgoose::config {
 /// starts new helper processes and frees the lease record.
 class Elector {
  public:
-  /// Reads --elector, --name, --lease and --probe-port. None: --elector is not set. Fails with exit
-  /// code 2 for an invalid value, 78 for a Lease without a namespace outside a pod, 126 if the
-  /// script is not executable, and 127 if it is not found.
+  /// Reads --elector, --name, --lease, --probe-port and --library-socket. None: --elector is not
+  /// set. Fails with exit code 2 for an invalid value, 78 for a Lease without a namespace outside a
+  /// pod, 126 if the script is not executable, and 127 if it is not found.
   [[nodiscard]] static Expected<std::optional<Elector>> from_command(const ParsedCommand& call);
 
   /// The name of the lease record: the Kubernetes Lease's name, or otherwise --name.
@@ -60,6 +60,7 @@ class Elector {
   std::string location_;
   Duration lease_{0};  ///< From --lease: how long other machines wait for an unresponsive one.
   std::optional<std::uint16_t> probe_port_;
+  std::string library_socket_;
   std::optional<kubernetes::LeaseSettings> kubernetes_;  ///< None: the store is a script.
   elector::ScriptSettings file_;
   elector::ScriptChannels channels_;  ///< Sockets to the helper processes.
@@ -68,6 +69,10 @@ class Elector {
   Descriptor mailbox_;
   Descriptor lock_;  ///< The lock file opened by open_lock().
 };
+
+/// Fails with exit code 2 if --library-socket is invalid, or is set without a store or together
+/// with a command.
+[[nodiscard]] Expected<void> check_library_socket(const ParsedCommand& call);
 
 /// Points `status --name` and `handover --name` at the external store configured in the service
 /// file, unless the user specified a store or a node. Returns "", or the reason why the file cannot

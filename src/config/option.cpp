@@ -215,6 +215,12 @@ constexpr auto table = std::to_array<OptionSpec>({
      "Port for probes, metrics and holds",
      "Requires --elector. /healthz, /readyz, /metrics, /names/NAME/status and /names/NAME/goose "
      "are served on all addresses. Holds are granted only over loopback."},
+    {Opt::library_socket, "--library-socket", "DUCK_LIBRARY_SOCKET", "PATH",
+     {Scope::run, HelpGroup::store},
+     "Sidecar's socket for programs that use the library",
+     "Requires --elector and no CMD. The library looks for /run/duckduckgoose/4001.sock. Any user "
+     "who can reach the socket can join. The lease must be at least twice the programs' takeover "
+     "delay."},
     {Opt::kubernetes_service, "--kubernetes-service", "DUCK_KUBERNETES_SERVICE", "NAME:PORT,...",
      {Scope::run, HelpGroup::store},
      "Kubernetes Service for the active pod",

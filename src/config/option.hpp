@@ -56,6 +56,7 @@ enum class Opt : std::uint8_t {
   elector,
   lease,
   probe_port,
+  library_socket,
   kubernetes_service,
   kubernetes_node,
   kubernetes_pod,

@@ -16,6 +16,8 @@
 
 namespace duckduckgoose::runner {
 
+class LibraryServer;
+
 /// Drives a runner's Turn. A derived class obtains the lease from the local node (NameLeaseSource)
 /// or from a record in an external store (StoreLeaseSource).
 class RunnerLeaseSource : public supervise::LeaseSource {
@@ -31,6 +33,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void()> on_renewal;
     /// Tells the keeper about a hold. See supervise::KeeperChannel::send_hold().
     std::function<bool(Instant until)> send_hold;
+    /// Returns the runner's status_sentence().
+    std::function<std::string()> describe;
   };
   /// `loop`, `log` and `settings` must outlive this object.
   RunnerLeaseSource(net::Loop& loop, Log& log, const Settings& settings, Listener listener,
@@ -86,6 +90,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// Guarantees that no other machine begins a turn for up to `wanted`, and returns the end of that
   /// hold. None: the hold is refused. Without a store, the node grants holds instead.
   [[nodiscard]] virtual std::optional<Instant> hold(Duration /*wanted*/) { return std::nullopt; }
+  /// The server for --library-socket. Null: there is none.
+  [[nodiscard]] virtual const LibraryServer* library_server() const { return nullptr; }
   /// Describes a runner that is waiting normally.
   [[nodiscard]] virtual std::string waiting_text() const {
     return "waiting as a spare for " + settings_.name;

@@ -65,7 +65,8 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
             driver_->reconcile();
             keeper_.keep_alive();
           },
-      .send_hold = [this](Instant until) { return keeper_.send_hold(until); }};
+      .send_hold = [this](Instant until) { return keeper_.send_hold(until); },
+      .describe = [this] { return status_sentence(facts(), report_of(facts()).trouble); }};
   if (settings_.external_store)
     return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, log_, settings_, listener);
@@ -359,7 +360,7 @@ void RunnerProcess::on_keeper_silent() {
 
 void RunnerProcess::on_keeper_dead() {
   log_.error("keeper", "the keeper (watchdog process) died, so this runner is releasing " +
-                           settings_.name + " and exiting");
+                           settings_.name + " and exiting" + stop_condition(*lease_source_));
   if (driver_) driver_->fall_back(ReleaseReason::keeper_dead);
   stop(ReleaseReason::keeper_dead,
        {exit_code::try_again, "this runner stopped because its keeper died"});
@@ -370,7 +371,7 @@ void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
   status_line_.close();
   if (job_) static_cast<void>(job_->abandon());
   pending_exit_ = std::move(exit);
-  log_.info("stop", "stopping the runner");
+  log_.info("stop", "stopping the runner" + stop_condition(*lease_source_));
   if (driver_) driver_->begin_shutdown();
   lease_source_->stop(why);
   resume_stopping();

@@ -6,10 +6,44 @@
 
 #include "os/run_directory.hpp"
 #include "raft/text.hpp"
+#include "runner/library_server.hpp"
 
 namespace duckduckgoose::runner {
 
 namespace {
+
+using Activity = elector::LibraryGranter::Activity;
+
+/// What the programs beside a sidecar are doing. None: the runner has no --library-socket.
+std::optional<Activity> activity_of(const RunnerLeaseSource& lease_source) {
+  const LibraryServer* const server = lease_source.library_server();
+  return server != nullptr ? std::optional{server->granter().activity(net::Loop::now())}
+                           : std::nullopt;
+}
+
+/// False if the runner has --library-socket, and no program has the turn.
+bool is_program_working(const RunnerFacts& facts) {
+  return activity_of(facts.lease_source).value_or(Activity::working) == Activity::working;
+}
+
+/// The state of a sidecar whose program has yet to confirm its stop. None: there is no such
+/// program.
+std::optional<supervise::Condition> unfinished_turn(const RunnerFacts& facts) {
+  using enum names::ServiceState;
+  const auto activity = activity_of(facts.lease_source);
+  const std::string program = "the program that had " + facts.settings.name;
+  if (activity == Activity::finishing) return {{stopping, program + " is finishing its call"}};
+  if (activity != Activity::lost) return std::nullopt;
+  return {{failing, program + " disconnected without ending its turn; waiting for its takeover "
+                              "delay to pass"}};
+}
+
+std::string no_program_text(const RunnerFacts& facts) {
+  const std::string& refusal = facts.lease_source.library_server()->last_refusal();
+  return fmt::format("no program has joined service {} on {}{}", facts.settings.name,
+                     facts.settings.external_store->library_socket,
+                     refusal.empty() ? "" : "; one was refused because " + refusal);
+}
 
 /// Why this machine might be unable to run the service, as a sentence. Empty: no known reason.
 std::string trouble_of(const RunnerFacts& facts, Instant now) {
@@ -34,6 +68,8 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     return stands_aside + " for up to 1 min, because " + aside->why();
   } else if (supervisor.is_warm() && !supervisor.service().crash_loop_text(now).empty()) {
     return supervisor.service().crash_loop_text(now);
+  } else if (activity_of(facts.lease_source) == Activity::absent) {
+    return no_program_text(facts);
   }
   return facts.unit.trouble.empty() ? facts.driver.address_trouble() : facts.unit.trouble;
 }
@@ -60,6 +96,7 @@ supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   if (lease && lease->revocation && !facts.driver.supervisor().service().is_active())
     return {stopping};
   supervise::Condition it = facts.driver.supervisor().condition(now);
+  if (it.state == running && !is_program_working(facts)) return {starting};
   if (it.state != running || !facts.waits_for_unit) return it;
   return {starting, facts.settings.workload->unit + " is not active yet"};
 }
@@ -71,6 +108,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   if (supervisor.is_unkillable()) return {aside, supervisor.why_stuck()};
   if (facts.is_stopping) return {aside, "the runner is stopping"};
   const bool is_aside = supervisor.stand_aside().refuses_lease(now) ||
+                        activity_of(facts.lease_source) == Activity::absent ||
                         !facts.lease_source.standing().vip_refusal.empty();
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
@@ -110,7 +148,7 @@ std::string why_unready(const RunnerFacts& facts, const names::Report& report) {
   const bool would_take_over = report.state == names::ServiceState::waiting &&
                                report.trouble.empty() && facts.lease_source.trouble().empty();
   if (would_take_over) return {};
-  const bool has_reason = report.trouble.empty() && !report.why.empty();
+  const bool has_reason = report.trouble.empty() && !report.why.empty() && !unfinished_turn(facts);
   return status_sentence(facts, report.trouble) + (has_reason ? "; " + report.why : "");
 }
 
@@ -145,6 +183,12 @@ void add_cause_of_stop(const RunnerFacts& facts, StateFacts& to) {
 
 }  // namespace
 
+std::string stop_condition(const RunnerLeaseSource& lease_source) {
+  const LibraryServer* const server = lease_source.library_server();
+  if (server == nullptr || !server->granter().is_open(net::Loop::now())) return {};
+  return " once the program has finished its call, or its takeover delay has passed";
+}
+
 std::string unit_stop_failure(const Settings& settings) {
   if (settings.workload->unit.empty()) return {};
   return os::RunDirectory{settings.name}.read(os::RunDirectory::failed_stop);
@@ -153,9 +197,15 @@ std::string unit_stop_failure(const Settings& settings) {
 /// A runner learns the election timeout only from its grants, so a spare cannot judge the setting.
 std::string grace_warning(const RunnerFacts& facts) {
   if (facts.library_wants_delay) {
+    const std::string advice =
+        facts.settings.external_store
+            ? "make sure that DUCK_LEASE is at least four times the delay and that "
+              "DUCK_STOP_TIMEOUT "
+              "exceeds the delay, or use a sidecar with --library-socket"
+            : "run the program beside a node without a runner, or use holds over HTTP";
     return "under --warm, the program's takeover delay gives it no extra time if the lease "
-           "expires; "
-           "run the program beside a node without a runner, or use holds over HTTP";
+           "expires; " +
+           advice;
   }
   const supervise::WorkloadSettings& workload = *facts.settings.workload;
   const bool has_store = facts.settings.external_store.has_value();
@@ -205,6 +255,7 @@ names::Report report_of(const RunnerFacts& facts) {
   supervise::Condition condition = facts.lease_source.has_lease()
                                        ? with_lease(facts, now)
                                        : without_lease(facts, report.trouble, now);
+  condition = unfinished_turn(facts).value_or(condition);
   report.state = condition.state;
   report.why = std::move(condition.why);
   report.unready = report.state == names::ServiceState::aside && !why_not_ready(facts).empty() &&
@@ -223,6 +274,8 @@ names::Report report_of(const RunnerFacts& facts) {
 
 std::string status_sentence(const RunnerFacts& facts, const std::string& trouble) {
   std::string source_trouble = facts.lease_source.trouble();
+  if (const auto turn = unfinished_turn(facts))
+    return turn->why + (source_trouble.empty() ? "" : "; " + source_trouble);
   if (facts.lease_source.has_lease()) {
     const auto lease = facts.lease_source.lease();
     if (facts.lease_source.has_unconfirmed_stop() && lease && net::Loop::now() >= lease->until) {
@@ -249,6 +302,7 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
 }
 
 std::string status_detail(const RunnerFacts& facts, const names::Report& report) {
+  if (unfinished_turn(facts)) return {};
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   const bool has_lease = facts.lease_source.has_lease();
   const bool is_stuck = has_lease && !supervisor.why_stuck().empty();
@@ -273,7 +327,8 @@ StateFacts state_facts_of(const RunnerFacts& facts) {
   add_cause_of_stop(facts, it);
   // Do not notify while the readiness check has retries left or a warm command is still starting.
   const bool has_failed_check = facts.ready_check && facts.ready_check->keeps_failing();
-  if (!facts.waits_for_library) it.why_unready = report.trouble;
+  if (!facts.waits_for_library && activity_of(facts.lease_source) != Activity::absent)
+    it.why_unready = report.trouble;
   if (it.why_unready.empty() && has_failed_check) it.why_unready = why_not_ready(facts);
   it.why_cut_off = facts.lease_source.trouble();
   facts.lease_source.add_facts(it);
@@ -296,7 +351,7 @@ ProbeState probe_state_of(const RunnerFacts& facts) {
           .why_unready = why_unready(facts, report),
           .state = report.state,
           .has_lease = facts.lease_source.has_lease(),
-          .is_running = facts.driver.is_up(),
+          .is_running = facts.driver.is_up() && is_program_working(facts),
           .has_trouble = !report.trouble.empty(),
           .is_store_healthy = facts.lease_source.trouble().empty(),
           .is_store_refusing = facts.lease_source.standing().refused_since.has_value(),

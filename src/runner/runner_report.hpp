@@ -40,6 +40,9 @@ struct RunnerFacts {
 [[nodiscard]] ProbeState probe_state_of(const RunnerFacts& facts);
 [[nodiscard]] StateFacts state_facts_of(const RunnerFacts& facts);
 
+/// What a stopping sidecar has to wait for, as a clause with a leading space. Empty: nothing.
+[[nodiscard]] std::string stop_condition(const RunnerLeaseSource& lease_source);
+
 /// After a failed on-duck hook, says which oneshot unit did not stop cleanly and how to fix it.
 /// Empty: the hook failed for another reason.
 [[nodiscard]] std::string unit_stop_failure(const Settings& settings);

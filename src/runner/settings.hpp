@@ -35,6 +35,7 @@ struct StoreSettings {
   /// dead, which starts a LeaseReleaser.
   std::string release_address;
   std::optional<std::uint16_t> probe_port{};  ///< The ProbeServer's port. None: there is none.
+  std::string library_socket{};               ///< The LibraryServer's path. Empty: there is none.
 };
 
 /// The --ready check, which determines whether this machine is fit to take over the service.

@@ -11,7 +11,7 @@ namespace duckduckgoose::runner {
 namespace {
 
 /// Why a turn ended, as a human-readable phrase that follows the machine's name.
-std::string why_over(ReleaseReason reason) {
+std::string why_over(ReleaseReason reason, bool serves_library) {
   switch (reason) {
     case ReleaseReason::stopped:
     case ReleaseReason::removed:
@@ -19,9 +19,10 @@ std::string why_over(ReleaseReason reason) {
     case ReleaseReason::unhealthy:
       return "failed its health command";
     case ReleaseReason::command_failed:
-      return "failed at its command or a hook";
+      return serves_library ? "lost its program or had a failing hook"
+                            : "failed at its command or a hook";
     case ReleaseReason::command_ended:
-      return "has finished its command";
+      return serves_library ? "ended its turn" : "has finished its command";
     case ReleaseReason::keeper_silent:
     case ReleaseReason::keeper_dead:
       return "got no answer from its keeper";
@@ -58,11 +59,28 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
 void StoreLeaseSource::start(std::string_view last_run) {
   const std::string& machine = store_settings_.machine;
   const std::string& run_id = settings_.workload->programs.containment.run_id();
+  const bool serves_library = !store_settings_.library_socket.empty();
+  // A program outlives its sidecar, and can rely on a grant until the lease expires (rule L9).
+  const bool can_reclaim = !last_run.empty() && !serves_library;
   elector_.emplace(elector::LeaseElector::Settings{
       .own_name = elector::runner_name(machine, run_id),
-      .previous_name = last_run.empty() ? "" : elector::runner_name(machine, last_run),
+      .previous_name = can_reclaim ? elector::runner_name(machine, last_run) : "",
       .ttl = store_settings_.ttl});
+  if (serves_library) serve_library();
   reconcile();
+}
+
+void StoreLeaseSource::serve_library() {
+  const auto on_error = [this](const std::string& message) {
+    listener_.on_end({exit_code::configuration, "--library-socket: " + message});
+  };
+  library_.emplace(loop_, log_, settings_, *this, *elector_,
+                   LibraryServer::Listener{[this] { reconcile(); }, on_error, listener_.describe});
+  library_->listen();
+}
+
+bool StoreLeaseSource::has_open_grant() const {
+  return library_ && library_->granter().is_open(net::Loop::now());
 }
 
 /// Tells the elector whether this machine wants the lease, and reads the store immediately.
@@ -73,10 +91,12 @@ void StoreLeaseSource::reconcile() {
     poller_.emplace(loop_, *elector_, *store_,
                     [this](bool has_response) { on_read(has_response); });
   }
-  elector_->set_wants_lease(net::Loop::now() >= aside_until);
+  const Instant now = net::Loop::now();
+  const bool is_aside = now < aside_until;
+  elector_->set_wants_lease(!is_aside && (!library_ || library_->granter().wants_lease(now)));
   if (poller_ && !turn_.stop_has_failed()) poller_->poll_now();
   timer_.cancel();
-  if (!has_lease() && !elector_->wants_lease() && aside_until != Instant::max())
+  if (!has_lease() && is_aside && aside_until != Instant::max())
     timer_ = loop_.timer_at(aside_until, [this] { reconcile(); });
 }
 
@@ -95,6 +115,7 @@ void StoreLeaseSource::on_read(bool has_response) {
     perform(
         turn_.on_lease(net::Loop::now(), {*until, elector_->token(), elector_->has_successor()}));
   }
+  if (library_) library_->follow_lease();
   if (!elector_->sought_successor().empty())
     await_successor(std::min(elector::successor_timeout, store_settings_.ttl));
   listener_.on_change();
@@ -122,6 +143,8 @@ std::optional<Instant> StoreLeaseSource::hold(Duration wanted) {
 }
 
 Duration StoreLeaseSource::release_timeout() const {
+  // A grant is renewed while its program finishes, but never beyond the lease.
+  if (has_open_grant()) return promise() + elector::script_timeout(promise());
   const Duration held_for = elector_ ? elector_->held_until() - net::Loop::now() : Duration{0};
   return std::max(held_for, Duration{0}) + elector::script_timeout(promise());
 }
@@ -156,6 +179,7 @@ void StoreLeaseSource::dampen_until(Instant until) {
 
 void StoreLeaseSource::send(const Turn::Effects& effects) {
   using enum Turn::Request;
+  if (library_) library_->follow_lease();
   switch (effects.request) {
     case none:
       break;
@@ -174,18 +198,21 @@ void StoreLeaseSource::send(const Turn::Effects& effects) {
       poller_->pause();
       break;
     case release:
-      elector_->end_turn(effects.why ? why_over(*effects.why) : elector::reason_stop_failed);
+      elector_->end_turn(effects.why ? why_over(*effects.why, library_.has_value())
+                                     : elector::reason_stop_failed);
       reconcile();
       break;
   }
 }
 
 bool StoreLeaseSource::is_release_confirmed() const {
+  if (has_open_grant()) return false;
   return !elector_ || !elector_->last_read() || !elector_->may_hold(net::Loop::now());
 }
 
+/// The keeper knows nothing of grants, so it must not release a lease that serves them (rule L9).
 keeper::Proof StoreLeaseSource::death_proof() const {
-  if (!poller_) return {};
+  if (!poller_ || library_) return {};
   return {.request = {}, .response = {}, .voters = {{store_settings_.release_address}}};
 }
 
@@ -224,6 +251,10 @@ std::string StoreLeaseSource::waiting_text() const {
   const auto& read_result = elector_ ? elector_->last_read() : std::nullopt;
   if (!read_result || !read_result->record) return RunnerLeaseSource::waiting_text();
   const elector::LeaseRecord& record = *read_result->record;
+  if (library_ && holder() == elector::sanitised(store_settings_.machine)) {
+    return "waiting as a spare for " + settings_.name +
+           " until the lease of another sidecar on this machine is released or expires";
+  }
   if (!record.holder.empty()) {
     return RunnerLeaseSource::waiting_text() + ", which is on " +
            std::string{elector::machine_of(record.holder)};
@@ -245,7 +276,8 @@ std::vector<std::string> StoreLeaseSource::variables() const {
 }
 
 std::string StoreLeaseSource::end_cause(ReleaseReason why) const {
-  return store_settings_.machine + " " + std::string{elector::display_text(why_over(why))};
+  return store_settings_.machine + " " +
+         std::string{elector::display_text(why_over(why, library_.has_value()))};
 }
 
 }  // namespace duckduckgoose::runner

@@ -8,6 +8,7 @@
 
 #include "elector/lease_elector.hpp"
 #include "net/loop.hpp"
+#include "runner/library_server.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
 #include "runner/store_poller.hpp"
@@ -29,6 +30,9 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::string holder() const override;
   [[nodiscard]] std::optional<Token> holder_token() const override;
   [[nodiscard]] std::optional<Instant> hold(Duration wanted) override;
+  [[nodiscard]] const LibraryServer* library_server() const override {
+    return library_ ? &*library_ : nullptr;
+  }
   [[nodiscard]] std::string waiting_text() const override;
   void set_failures(bool is_failing, Instant failed_until) override;
   void dampen_until(Instant until) override;
@@ -42,10 +46,12 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   void send(const Turn::Effects& effects) override;
   [[nodiscard]] Duration release_timeout() const override;
 
+  void serve_library();
   void reconcile();
   void on_read(bool has_response);
   void inherit_hold();
   [[nodiscard]] bool is_any_successor_sought() const;
+  [[nodiscard]] bool has_open_grant() const;
 
   const StoreSettings& store_settings_;
   std::unique_ptr<elector::Store> store_;
@@ -54,7 +60,8 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   /// processes from an earlier run might still be alive, and a poller would free that run's record
   /// too early.
   std::optional<StorePoller> poller_;
-  bool has_response_ = false;        ///< The last read returned the record.
+  std::optional<LibraryServer> library_;  ///< Set if the runner has --library-socket.
+  bool has_response_ = false;             ///< The last read returned the record.
   bool has_inherited_hold_ = false;  ///< inherit_hold() has found the previous runner's record.
   net::Timer timer_;                 ///< Fires when this machine stops standing aside.
   net::Timer dampen_timer_;          ///< Ends the wait of dampen_until().

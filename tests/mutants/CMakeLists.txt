@@ -8,7 +8,7 @@ set(woven_dir ${CMAKE_CURRENT_BINARY_DIR}/woven)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${weave} ${listing})
 
 set(mutated raft/*.?pp jobs/*.?pp membership/*.?pp names/*.?pp node/*.?pp supervise/*.?pp datadir/*.?pp log/*.cpp
-  elector/lease_elector.cpp os/*.cpp runner/*.cpp net/local.cpp systemd/*.cpp cli/*.cpp)
+  elector/lease_elector.cpp elector/library_granter.cpp os/*.cpp runner/*.cpp net/local.cpp systemd/*.cpp cli/*.cpp)
 list(TRANSFORM mutated PREPEND ${PROJECT_SOURCE_DIR}/src/)
 file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR}/src CONFIGURE_DEPENDS ${mutated})
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE originals)

@@ -19,6 +19,7 @@
 #include "datadir/fresh.hpp"
 #include "kubernetes/lease_script.hpp"
 #include "net/loop.hpp"
+#include "runner/library_server.hpp"
 #include "systemd/unit_record.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
@@ -103,6 +104,12 @@ std::string machine_in(const elector::ReadResult& read_result) {
   return read_result.record ? std::string{elector::machine_of(read_result.record->holder)} : "";
 }
 
+std::string describe_local_runner(const ParsedCommand& call, const std::string& name) {
+  const auto socket = call.values.find(Opt::library_socket);
+  return socket ? runner::describe_sidecar(socket->text, name)
+                : systemd::describe_store_runner(name);
+}
+
 /// The write that asks the holder to hand over to `to`: see elector::LeaseRecord::handover_to.
 Expected<elector::CompareAndSwap> handover_write(const elector::ReadResult& read_result,
                                                  const std::string& to) {
@@ -115,9 +122,11 @@ Expected<elector::CompareAndSwap> handover_write(const elector::ReadResult& read
 }
 
 /// Asks the holder to hand over, and waits until another machine holds the record. `to` is a
-/// machine or elector::any_machine.
-Expected<std::string> hand_over(StoreClient& store, const std::string& to, Duration timeout) {
-  const Instant end = net::Loop::now() + timeout;
+/// machine or elector::any_machine. `waits_for_stop`: once there is a successor, the holder gets
+/// one lease duration on top of `timeout` to finish its work.
+Expected<std::string> hand_over(StoreClient& store, const std::string& to, Duration timeout,
+                                bool waits_for_stop) {
+  const Instant began = net::Loop::now();
   const std::string& name = store.name();
   const auto before = store.read();
   if (!before) return std::unexpected(before.error());
@@ -126,7 +135,7 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
   if (from == to) return name + " is on " + to + " already; nothing to do";
   auto now = before;
   bool has_begun_to_stop = false;
-  for (bool is_asked = false; net::Loop::now() < end; now = store.read()) {
+  for (bool is_asked = false; net::Loop::now() < began + timeout; now = store.read()) {
     if (!now) return std::unexpected(now.error());
     const std::string machine = machine_in(*now);
     const bool is_over = !machine.empty() && now->record->holder != before->record->holder;
@@ -141,7 +150,10 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
           "immediately: if its on-duck hook failed, resources might be active on both machines",
           name, machine, from);
     }
-    has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->successor.empty());
+    if (!has_begun_to_stop && machine == from && !now->record->successor.empty()) {
+      has_begun_to_stop = true;
+      if (waits_for_stop) timeout += now->record->ttl;
+    }
     if (is_over && (to == elector::any_machine || machine == to)) {
       return fmt::format("{} is on {}", name, machine);
     }
@@ -280,10 +292,16 @@ Expected<int> run_store_status(const ParsedCommand& call) {
   const auto store = open_store(call, std::array{Opt::elector, Opt::name, Opt::quiet});
   if (!store) return std::unexpected(store.error());
   const auto read_result = (*store)->read();
-  if (!read_result) return std::unexpected(read_result.error());
   const bool is_quiet = call.values.has_flag(Opt::quiet);
+  if (!read_result) {
+    CommandError error = read_result.error();
+    // A sidecar does not create its Kubernetes Lease before a program has joined.
+    if (call.values.find(Opt::library_socket))
+      error.message += "; on this machine: " + describe_local_runner(call, (*store)->name());
+    return std::unexpected(error);
+  }
   if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
-  const std::string here = is_quiet ? "" : systemd::describe_store_runner((*store)->name());
+  const std::string here = is_quiet ? "" : describe_local_runner(call, (*store)->name());
   if (!here.empty()) print_line(Colorizer{false}(Style::plain, "on this machine: " + here));
   const std::string machine = machine_in(*read_result);
   if (machine.empty()) return exit_code::try_again;
@@ -300,7 +318,7 @@ Expected<int> run_store_handover(const ParsedCommand& call) {
   const std::string machine = to ? to->text : call.arguments.front();
   const auto done = hand_over(
       **store, machine.empty() ? std::string{elector::any_machine} : elector::sanitised(machine),
-      timeout->value_or(call.command.timeout));
+      timeout->value_or(call.command.timeout), !timeout->has_value());
   if (!done) return std::unexpected(done.error());
   if (!call.values.has_flag(Opt::quiet)) print_line(*done);
   return exit_code::success;

@@ -11,6 +11,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/service_config.hpp"
 #include "config/change_hook.hpp"
+#include "config/elector_store.hpp"
 #include "config/error_output.hpp"
 #include "config/ignored_settings.hpp"
 #include "config/kubernetes.hpp"
@@ -71,6 +72,7 @@ Expected<node::Settings> settings_without_workload(const ParsedCommand& call) {
   auto settings = config::node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
   if (call.command.takes_program) {
+    if (auto can = config::check_library_socket(call); !can) return std::unexpected(can.error());
     const auto can = try_assign(config::read_publisher(call.values), settings->make_publisher);
     if (!can) return std::unexpected(can.error());
   }

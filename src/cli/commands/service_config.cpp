@@ -90,8 +90,9 @@ config::UppercasePolicy capitals_for(const ParsedCommand& call, const std::strin
 bool is_sidecar(const ParsedCommand& call, const ServiceConfig& config,
                 const config::MachineAccess& machine) {
   const bool serves_holds = config.elector && call.values.find(Opt::probe_port);
-  return (serves_holds || call.values.has_flag(Opt::health)) && !call.has_dashes &&
-         !machine.has_service_entry(config.name);
+  const bool serves_library = call.values.find(Opt::library_socket).has_value();
+  return (serves_holds || serves_library || call.values.has_flag(Opt::health)) &&
+         !call.has_dashes && !machine.has_service_entry(config.name);
 }
 
 bool is_local_url(const std::string& check) {
@@ -160,7 +161,8 @@ Expected<void> read_settings(const ParsedCommand& call, const config::MachineAcc
     config.elector->add_store_variables(file.external_store, call.values.environment());
   int priority = 0;
   for (const auto& done :
-       {try_assign(config::read_publisher(values), config.make_publisher),
+       {config::check_library_socket(whole),
+        try_assign(config::read_publisher(values), config.make_publisher),
         try_assign(values.port(), config.port), try_assign(config::read_priority(values), priority),
         try_assign(config::read_log_settings(values), config.log),
         try_assign(config::read_workload(whole, machine), config.workload)}) {
@@ -192,6 +194,9 @@ Expected<void> read_service(const ParsedCommand& call, const config::MachineAcce
   if (call.program.empty() && !call.values.has_flag(Opt::unit)) {
     auto can = try_assign(machine.read_service_file(config.name), config.file);
     if (!can && !is_sidecar(call, config, machine)) return can;
+    // Without a store, read_settings() would ignore the variable and hold the service for nobody.
+    if (!can && !config.elector && call.values.find(Opt::library_socket))
+      return config::check_library_socket(call);
   }
   const auto can = read_settings(call, machine, config);
   return can ? can : std::unexpected(with_place(can.error(), config.file));

@@ -35,7 +35,8 @@ const std::vector<Command> everyday_table{
          "that service is shown, and the exit code is 75 if no machine has it. With --name "
          "and --quiet, the exit code is 0 if the contacted node's machine has the service and "
          "1 if another machine has it.\n\n"
-         "With --elector, query the external store of `run --elector` instead of a node.\n\n"
+         "With --elector, query the external store of `run --elector` instead of a node. If "
+         "DUCK_LIBRARY_SOCKET is set, the state of that sidecar is shown too.\n\n"
          "With --all, query all nodes in parallel, waiting up to 3 seconds (or --timeout). "
          "The output shows the goose, then any problems and how to fix them, most serious "
          "first, and then the nodes. The exit code is one of the following:\n\n"
@@ -129,7 +130,8 @@ const std::vector<Command> everyday_table{
          "node (see --port) and waits until the service is assigned to this machine. A "
          "cluster can have many services, each active on one machine at a time. If you omit "
          "CMD, /etc/duckduckgoose/names.d/NAME defines what to run. If there is no such file, "
-         "a runner with --health or --probe-port runs nothing, and acts as a sidecar.\n\n"
+         "a runner with --health, --probe-port or --library-socket runs nothing, and acts as a "
+         "sidecar.\n\n"
          "With --elector, no node is needed: a lease record in an external store determines "
          "which machine runs CMD. Two machines are enough.",
      .options = concat_options(
