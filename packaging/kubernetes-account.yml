@@ -1,4 +1,4 @@
-# The service account for kubernetes-lease.yml, kubernetes-sidecar-lease.yml and kubernetes-service.yml. Apply it once,
+# The service account for the manifests that use a Lease, and for kubernetes-service.yml. Apply it once,
 # and leave it out of `replace --force` and `delete`: recreating the account invalidates the tokens of running pods.
 
 apiVersion: v1

@@ -128,7 +128,8 @@ class Page(unittest.TestCase):
         known = set(re.findall(r"DUCK_[A-Z_]+", help_of("run")))
         for name in ("kubernetes.yml", "kubernetes-lease.yml", "kubernetes-service.yml",
                      "kubernetes-sidecar-lease.yml", "kubernetes-sidecar-node.yml", "compose.yml",
-                     "run.conf", "vip.conf", "duckduckgoose.service"):
+                     "kubernetes-sidecar-library.yml", "run.conf", "vip.conf",
+                     "duckduckgoose.service"):
             text = (ROOT / "packaging" / name).read_text(encoding="utf-8")
             self.assertEqual(set(re.findall(r"DUCK_[A-Z_]+", text)) - known, set(), name)
 

@@ -118,7 +118,7 @@ class Pods(RunTest):
 
     def test_manifests_satisfy_the_restricted_pod_security_profile(self):
         for name in ("kubernetes", "kubernetes-lease", "kubernetes-sidecar-lease",
-                     "kubernetes-sidecar-node"):
+                     "kubernetes-sidecar-library", "kubernetes-sidecar-node"):
             SERVER.kubectl("create", "namespace", name)
             SERVER.kubectl("label", "namespace", name, "pod-security.kubernetes.io/warn=restricted")
             self.assertIn("created", SERVER.kubectl(
