@@ -44,7 +44,9 @@ _WARNINGS = {
     errno.ENOENT: "cannot request service %(name)s: %(why)s; retrying",
     errno.ENOTSUP: "takeover_delay gives service %(name)s no extra time if its lease expires, "
                    "because this program runs under `run --warm` or its node is too old; "
-                   "connect it directly to an up-to-date node",
+                   "connect it directly to an up-to-date node or to a sidecar, or, under --warm "
+                   "with a store, set DUCK_LEASE to four times the delay and DUCK_STOP_TIMEOUT "
+                   "above the delay",
 }
 
 
