@@ -127,9 +127,10 @@ Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConf
       .node_paths = places_of_node(config.port, directory, node_unit),
       .node = "port " + number,
       // A node that predates services might be running, in which case `start` would do nothing.
-      .how_to_start_node = is_service
-                               ? "`systemctl restart " + shell_quote(node_unit) + "`"
-                               : "`duckduckgoose" + (is_usual ? "" : " --port " + number) + "`",
+      .how_to_start_node =
+          is_service ? "`systemctl restart " + shell_quote(node_unit) + "`"
+                     : "`duckduckgoose" + (is_usual ? "" : " --port " + number) +
+                           "` and the settings of your cluster, or it will create a separate one",
       .marker_directories = marker_directories_for(config.values, config.name, key, directory),
       .take_lock = {},
       .ready = *ready,
