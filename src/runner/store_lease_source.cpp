@@ -251,6 +251,7 @@ std::string StoreLeaseSource::waiting_text() const {
   const auto& read_result = elector_ ? elector_->last_read() : std::nullopt;
   if (!read_result || !read_result->record) return RunnerLeaseSource::waiting_text();
   const elector::LeaseRecord& record = *read_result->record;
+  if (library_ && elector_->may_hold(net::Loop::now())) return RunnerLeaseSource::waiting_text();
   if (library_ && holder() == elector::sanitised(store_settings_.machine)) {
     return "waiting as a spare for " + settings_.name +
            " until the lease of another sidecar on this machine is released or expires";

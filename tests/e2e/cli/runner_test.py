@@ -187,7 +187,7 @@ class Death(RunnerTest):
 class Node(RunnerTest):
     def test_runner_reports_a_missing_node_and_waits_for_it(self):
         runner = self.runner()
-        self.assert_says(runner, f"duckduckgoose --port {self.port}")
+        self.assert_says(runner, f"duckduckgoose --port {self.port}` and the settings of your")
         self.assertEqual(self.lines(), [])
         self.fake_node(token=1001)
         self.started()

@@ -154,6 +154,7 @@ class Examples(WorkersTest):
         runner.until_line("sending mail")
         self.assert_says(runner, "takeover_delay gives service mail no extra time")
         self.assert_says(runner, "under --warm, the program's takeover delay gives it no extra")
+        self.assert_says(runner, "DUCK_LEASE is at least four times the delay")
 
     @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
     def test_javascript_client_hands_over_and_takes_over(self):

@@ -21,6 +21,8 @@ using ::testing::Not;
 struct LibrarySidecar : Sidecars {
   static constexpr auto path = "/run/duckduckgoose/4001.sock";
   static constexpr Duration delay = 20s;
+  /// A spare that cannot watch the store notices a release within this time.
+  static constexpr Duration next_poll = 2s + moment;
 
   struct Program {
     std::unique_ptr<net::Loop> loop{};
@@ -94,7 +96,7 @@ struct LibrarySidecar : Sidecars {
     cluster.run_for(moment);
     return it;
   }
-  void expect_turn_after_grant(Program& program, Duration margin = moment) {
+  void expect_turn_after_grant(Program& program, Duration margin = next_poll) {
     const Instant end = held_until;
     ASSERT_TRUE(gets_turn(program, end + margin - cluster.world.now()));
     EXPECT_GE(cluster.world.now(), end);
@@ -138,7 +140,7 @@ TEST_F(LibrarySidecar, releases_a_lease_that_a_frozen_program_does_not_use) {
   ask(join(n1, 1));
   cluster.run_for(moment);
   ASSERT_EQ(holder(), "n1");
-  EXPECT_TRUE(gets_turn(join(n2, 2), 5s));
+  EXPECT_TRUE(gets_turn(join(n2, 2), 5s + next_poll));
 }
 
 TEST_F(LibrarySidecar, refuses_a_runner_another_service_and_too_long_a_delay) {
@@ -188,8 +190,9 @@ TEST_F(LibrarySidecar, hands_over_as_soon_as_the_call_has_finished) {
     EXPECT_FALSE(gets_turn(spare, 1s));
   }
   report(leader, names::ClaimState::waits);
-  EXPECT_TRUE(gets_turn(spare));
+  EXPECT_TRUE(gets_turn(spare, next_poll));
   expect_state("waiting", "waiting as a spare for mail, which is on n2");
+  EXPECT_THAT(log, Not(HasSubstr("which is on n1")));
 }
 
 TEST_F(LibrarySidecar, ends_the_turn_when_the_health_check_fails) {
@@ -237,12 +240,13 @@ TEST_F(LibrarySidecar, does_not_take_a_block_for_a_stop) {
 TEST_F(LibrarySidecar, keeps_the_delay_within_the_lease_in_a_partition) {
   Program& leader = first_leader();
   store.cut_off.insert(n1.machine);
-  const Instant lease_end = cluster.world.now() + 1ms * status(n1).lease_ms.value();
+  const Instant asked_at = cluster.world.now();
+  const Instant lease_end = asked_at + 1ms * status(n1).lease_ms.value();
   while (renew(leader).lasts > 0s) cluster.run_for(100ms);
   EXPECT_LT(std::chrono::abs(held_until - lease_end), 10ms);
   report(leader, names::ClaimState::waits);
   store.come_back();
-  EXPECT_TRUE(gets_turn(leader, 2500ms)) << "expected no pause, because the program did not yield";
+  EXPECT_TRUE(gets_turn(leader, next_poll)) << "expected no pause, because the program did not yield";
   EXPECT_THAT(store.text(), HasSubstr("could-not-renew"));
 }
 
@@ -285,7 +289,7 @@ TEST_F(LibrarySidecar, exits_and_releases_only_after_the_call_has_finished) {
   EXPECT_FALSE(gets_turn(spare, 18s));
   EXPECT_THAT(log, HasSubstr("stopping the runner once the program has finished its call"));
   report(leader, names::ClaimState::over);
-  EXPECT_TRUE(gets_turn(spare));
+  EXPECT_TRUE(gets_turn(spare, next_poll));
   EXPECT_TRUE(cluster.run_until([this] { return !n1.lives(); }, moment));
 }
 
@@ -298,7 +302,7 @@ TEST_F(LibrarySidecar, keeps_a_grant_when_the_keeper_dies) {
 TEST_F(LibrarySidecar, keeps_a_grant_when_the_runner_dies) {
   first_leader();
   n1.kill();
-  expect_turn_after_grant(join(n2, 2), 16s);
+  expect_turn_after_grant(join(n2, 2), 15s + next_poll);
 }
 
 TEST_F(LibrarySidecar, keeps_a_grant_when_it_restarts) {
@@ -308,7 +312,7 @@ TEST_F(LibrarySidecar, keeps_a_grant_when_it_restarts) {
   cluster.run_for(moment);
   EXPECT_FALSE(renew(join(n1, 1)).token);
   expect_state("stopping", "is finishing its call");
-  expect_turn_after_grant(join(n1, 2), 17s);
+  expect_turn_after_grant(join(n1, 2), 15s + next_poll);
   EXPECT_THAT(log, HasSubstr("another sidecar on this machine"));
 }
 
