@@ -92,6 +92,8 @@ bool LocalConnection::send(std::string_view line) {
 
 std::optional<std::uint32_t> LocalConnection::peer_uid() const { return 0; }
 
+bool LocalConnection::peer_has_group(std::uint32_t /*group*/) const { return false; }
+
 LocalServer::LocalServer(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
 
 std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(

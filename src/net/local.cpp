@@ -30,6 +30,7 @@ constexpr int backlog = 256;
 constexpr Duration delay_without_files = std::chrono::milliseconds{100};
 constexpr mode_t directory_mode = 0755;
 constexpr mode_t socket_mode = 0666;
+constexpr std::uint32_t nobody_id = 65534;
 
 /// Converts a path for bind() and connect(). None: the path is empty or too long.
 std::optional<sockaddr_un> address_of(const std::string& path) {
@@ -66,13 +67,15 @@ std::optional<ucred> peer_of(int fd) {
   return peer;
 }
 
-/// The uid that the kernel reports for any user who is not mapped into this user namespace.
-std::uint32_t unknown_user() {
-  constexpr std::uint32_t usual = 65534;
-  std::ifstream file{"/proc/sys/kernel/overflowuid"};
-  std::uint32_t id = usual;
-  return file >> id ? id : usual;
+/// The ID that the kernel reports for any user or group that is not mapped into this user
+/// namespace.
+std::uint32_t overflow_id(const char* path) {
+  std::ifstream file{path};
+  std::uint32_t id = nobody_id;
+  return file >> id ? id : nobody_id;
 }
+
+std::uint32_t unknown_user() { return overflow_id("/proc/sys/kernel/overflowuid"); }
 
 }  // namespace
 
@@ -159,6 +162,17 @@ std::optional<std::uint32_t> LocalConnection::peer_uid() const {
   const auto peer =
       impl_->descriptor.is_open() ? peer_of(impl_->descriptor.native_handle()) : std::nullopt;
   return peer && peer->uid != unknown_user() ? std::optional{peer->uid} : std::nullopt;
+}
+
+bool LocalConnection::peer_has_group(std::uint32_t group) const {
+  if (group == nobody_id || group == overflow_id("/proc/sys/kernel/overflowgid")) return false;
+  const int fd = impl_->descriptor.native_handle();
+  if (const auto peer = peer_of(fd); peer && peer->gid == group) return true;
+  socklen_t size = 0;
+  getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, nullptr, &size);  // only reports the size
+  std::vector<gid_t> groups(size / sizeof(gid_t));
+  return getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups.data(), &size) == 0 &&
+         std::ranges::find(groups, group) != groups.end();
 }
 
 struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {

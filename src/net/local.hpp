@@ -51,6 +51,9 @@ class LocalConnection {
   /// mapped into this process's user namespace, so two peers without a uid are not necessarily the
   /// same user.
   [[nodiscard]] std::optional<std::uint32_t> peer_uid() const;
+  /// True if `group` was the peer's primary group or one of its supplementary groups when it
+  /// connected. Never true for the ID that represents all groups outside this user namespace.
+  [[nodiscard]] bool peer_has_group(std::uint32_t group) const;
   /// Returns the PID of the client, for a connection that a LocalServer has accepted. 0: the client
   /// has no PID in this PID namespace.
   [[nodiscard]] pid_t peer_pid() const { return peer_pid_; }

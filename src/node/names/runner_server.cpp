@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/fingerprint.hpp"
+#include "node/names/apps_group.hpp"
 #include "node/peers/keyring.hpp"
 #include "os/runner_unit.hpp"
 #include "raft/text.hpp"
@@ -250,6 +251,7 @@ std::optional<std::string> RunnerServer::why_unauthorised(const net::LocalConnec
   const std::string file = std::string{os::names_directory} + "/" + name;
   // Two users whose IDs are unknown here are not necessarily the same user.
   if (user && user == net::owner_of(file)) return std::nullopt;
+  if (is_application(hello)) return why_group_refuses(socket, file);
   if (hello.job)
     return "this user is not allowed to run jobs; use root's crontab, with `-- runuser -u USER -- "
            "CMD`";
