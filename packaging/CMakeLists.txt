@@ -6,6 +6,7 @@
 install(CODE "file(REMOVE \"${PROJECT_BINARY_DIR}/install_manifest.txt\")")
 
 install(TARGETS duckduckgoose RUNTIME DESTINATION bin)  # The units and the generator expect bin/.
+install(PROGRAMS duckduckgoose-apps DESTINATION lib/systemd/system-generators)
 # Not under share/doc, because services run these scripts and minimal systems omit that directory.
 file(GLOB electors ${PROJECT_SOURCE_DIR}/examples/electors/*.sh)
 install(PROGRAMS ${electors} DESTINATION share/duckduckgoose/electors)

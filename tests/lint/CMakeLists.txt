@@ -13,6 +13,6 @@ add_test(NAME lint.format COMMAND sh -c
    xargs -0 '${DDG_CLANG_FORMAT}' --dry-run --Werror"
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME lint.shellcheck COMMAND sh -c
-  "exec '${DDG_SHELLCHECK}' --external-sources --source-path=SCRIPTDIR $(find scripts -type f ! -name '*.py') cmake/cached_compiler .ci/run packaging/*.sh packaging/rpm/*.sh packaging/debian/p*"
+  "exec '${DDG_SHELLCHECK}' --external-sources --source-path=SCRIPTDIR $(find scripts -type f ! -name '*.py') cmake/cached_compiler .ci/run packaging/*.sh packaging/duckduckgoose-apps packaging/rpm/*.sh packaging/debian/p*"
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(lint.format lint.shellcheck PROPERTIES TIMEOUT 600 LABELS quick)
