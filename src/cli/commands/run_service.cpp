@@ -1,5 +1,8 @@
 #include "cli/commands/commands.hpp"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <chrono>
 #include <functional>
 #include <utility>
@@ -21,6 +24,19 @@ namespace {
 /// released at that point.
 constexpr Duration last_changes_time = std::chrono::seconds{2};
 
+/// Whoever can write the service file of a root runner can run any command as root. This is only
+/// logged, because anyone can read the notes in `status`.
+void warn_if_others_can_write(const ParsedCommand& call, const std::string& path) {
+  struct stat file{};
+  if (geteuid() != 0 || stat(path.c_str(), &file) != 0) return;
+  const mode_t others = file.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP;
+  if (file.st_uid == 0 && (file.st_mode & others) == 0) return;
+  config::print_problem(&call.command, call.values, LogLevel::warn,
+                        fmt::format("another user can write {0}, and so run any command as root; "
+                                    "check the file, then run `chown root {0} && chmod go-w {0}`",
+                                    path));
+}
+
 }  // namespace
 
 Expected<int> run_service(const ParsedCommand& call) {
@@ -36,6 +52,7 @@ Expected<int> run_service(const ParsedCommand& call) {
     return std::unexpected(why);
   };
   if (auto can = read_service(call, local_machine(), config); !can) return refusal(can.error());
+  warn_if_others_can_write(call, config.file.path);
   const auto units = config.units.units.empty() ? std::vector<systemd::Unit>{}
                                                 : systemd::guard_units(config.units);
   if (!units) return refusal(units.error());
