@@ -45,8 +45,8 @@ def hello(node, user, **more):
     finally:
         os.seteuid(0)
     with line, line.makefile() as answers:
-        FakeRunner.say(line, type="runner", protocol=[1, 1], version="test", run="0" * 32,
-                       name="mail", priority=100, **more)
+        FakeRunner.say(line, type="runner", protocol=[1, 1], run="0" * 32, priority=100,
+                       **{"version": "test", "name": "mail"} | more)
         return json.loads(answers.readline())
 
 

@@ -1,0 +1,108 @@
+"""Applications in the group duckduckgoose-apps use the library on machines with a shared secret.
+
+usage: apps_group_test.py DIRECTORY-OF-THE-PACKAGE [Applications | UpgradeFrom070]; needs what
+machines.py needs
+"""
+
+import shutil
+import sys
+
+from tests.packaging import machines
+from tests.released import building
+from tests.support import skips
+
+RELEASE_0_7_0 = "b6d88f6c2c6a8f1a0662301320db264aae3624db"
+GROUP = "duckduckgoose-apps"
+MEMBER = f"SupplementaryGroups={GROUP}"
+APPLICATION = """import signal, sys, duckduckgoose
+duckduckgoose.lead(sys.argv[1], lambda turn: print("leading", flush=True), takeover_delay=1)
+signal.pause()
+"""
+NODE_PID = "$(systemctl show --value --property=MainPID duckduckgoose)"
+RESTART = "systemctl restart duckduckgoose && duckduckgoose wait"
+INSTALL_RUN_CONF = """mkdir -p /etc/systemd/system/duckduckgoose.service.d
+sed 's|/usr/local/bin/worker|sleep infinity|; %s' /usr/share/doc/duckduckgoose/examples/run.conf \\
+  >/etc/systemd/system/duckduckgoose.service.d/run.conf
+"""
+AS_DAEMON = "s/^#User=.*/User=daemon/; s/^#DynamicUser/DynamicUser/"
+
+
+class GroupTest(machines.MachinesTest):
+    def setUp(self):
+        super().setUp()
+        self.set_up_cluster()
+        shutil.copytree(self.packages / "library", self.shared / "package/library")
+        (self.shared / "package/app.py").write_text(APPLICATION)
+        self.on_each("dpkg --install library/*.deb; install app.py /usr/local/bin")
+
+    def start(self, machine, name, *settings, prints="leading"):
+        properties = " ".join(f"--property={it}" for it in settings)
+        machine.run(f"systemd-run --unit={name} {properties} python3 /usr/local/bin/app.py {name}")
+        machine.until_printed([prints], f"journalctl --unit={name} --output=cat")
+
+    def groups(self):
+        """Returns the name of each node's group, or "" if the group is dynamic."""
+        return [it.strip() for it in self.on_each(
+            f"getent --service=files group $(ps -o gid= {NODE_PID}) | cut -d: -f1")]
+
+
+class Applications(GroupTest):
+    def test_members_lead_and_can_read_nothing_and_other_users_are_refused(self):
+        self.start(self.a, "web", "User=www-data", MEMBER)
+        self.start(self.a, "dynamic", "DynamicUser=yes", MEMBER)
+        self.start(self.a, "stranger", "User=www-data", prints=f"...add {MEMBER} ...")
+        self.assertIn("=yes", self.a.run("systemctl show --property=PrivateUsers duckduckgoose"))
+        as_member = f"setpriv --reuid=www-data --regid={GROUP} --clear-groups"
+        for path in ("/etc/duckduckgoose/secret", "/var/lib/duckduckgoose/record",
+                     "/run/credentials/duckduckgoose.service/secret",
+                     f"/proc/{NODE_PID}/environ"):
+            self.a.run(f"test -r {path}; {as_member} test ! -r {path}")
+        self.a.run(f"{as_member} test ! -w /run/duckduckgoose")
+
+        # A disabled unit is unloaded when it stops, so it reads a new drop-in without a reload.
+        self.a.run("systemctl disable --now duckduckgoose\n"
+                   + INSTALL_RUN_CONF % AS_DAEMON + RESTART)
+        self.b.run(f"groupdel {GROUP}; {RESTART}")
+        self.c.run("systemctl stop duckduckgoose; useradd --system --user-group duckduckgoose; "
+                   f"systemctl daemon-reload; {RESTART}")
+        self.assertEqual(self.groups(), ["daemon", "", GROUP])
+        self.assertIn(self.c.run("id --group duckduckgoose").strip(),
+                      self.c.run(f"grep ^Groups: /proc/{NODE_PID}/status").split())
+        self.start(self.a, "beside-command", "DynamicUser=yes", MEMBER)
+        self.start(self.c, "beside-permanent-user", "DynamicUser=yes", MEMBER)
+
+
+class UpgradeFrom070(GroupTest):
+    """The library stays at 0.7.0 throughout."""
+
+    def install(self, packages):
+        shutil.copy(*packages.glob("*.deb"), self.shared / "next.deb")
+        before = self.on_each(f"echo {NODE_PID}")
+        self.on_each("dpkg --install ../next.deb")
+        self.assertEqual(self.on_each(f"echo {NODE_PID}"), before, "expected no restart")
+        for machine in self.machines.values():
+            machine.run(RESTART)
+            machine.until_connected()
+
+    def test_nodes_with_a_command_keep_their_group_and_a_downgrade_restores_all(self):
+        for machine, edit in (self.b, ""), (self.c, AS_DAEMON):
+            machine.run(INSTALL_RUN_CONF % edit + f"systemctl daemon-reload; {RESTART}")
+        self.b.run("cd /etc/duckduckgoose/names.d; echo HOLD=yes >owned; chown www-data owned")
+        self.assertEqual(self.groups(), ["", "", "daemon"])
+
+        self.install(machines.current_packages())
+        self.assertEqual(self.groups(), [GROUP, "", "daemon"])
+        for name, machine in self.machines.items():
+            self.start(machine, f"on-{name}", "DynamicUser=yes", MEMBER)
+        self.start(self.b, "owned", "User=www-data")
+
+        self.install(self.packages)
+        self.assertEqual(self.groups(), ["", "", "daemon"])
+        self.start(self.a, "late", "User=www-data", MEMBER, prints="...only root can run late...")
+
+
+if __name__ == "__main__":
+    skips.need_namespaces()
+    if "Applications" not in sys.argv:
+        UpgradeFrom070.packages = building.packaged(RELEASE_0_7_0) / "package"
+    machines.main(GroupTest)
