@@ -53,7 +53,30 @@ void HolderSearch::check_superseded(const State& state) {
   }
 }
 
+/// A node must listen to the runner whose command is alive, whichever runner reconnected first.
+void HolderSearch::check_siblings(const State& state) {
+  if (!world_.has_siblings) return;
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const HolderMachine& machine = machines_[state.machines.at(place)];
+    if (machine.runs(0) && machine.runs(1)) violate("one holder", "both siblings run", state);
+    const std::size_t slot = machine.runs(0) ? 0 : 1;
+    if (!machine.runs(slot) || !machine.is_linked.at(slot)) continue;
+    const names::RunnerLease& runner = machine.runners.at(slot);
+    const names::NameAgent::Entry& entry = machine.agent->entries().at(holder_name(0));
+    const bool has_lease = runner.until() > now_at(state, place);
+    if (has_lease && entry.token != runner.token())
+      violate("needless stop", "a node ignores a runner with a valid lease", state);
+    if (!has_lease && !entry.blocks) violate("block", "a node ignores a block", state);
+  }
+}
+
+bool HolderSearch::runs(const State& state, std::size_t place, std::size_t name) const {
+  const HolderMachine& machine = machines_[state.machines.at(place)];
+  return machine.runs(name) || (world_.has_siblings && machine.runs(1));
+}
+
 void HolderSearch::check(const State& state) {
+  check_siblings(state);
   check_vips(state);
   check_superseded(state);
   check_promises(state);
@@ -61,7 +84,7 @@ void HolderSearch::check(const State& state) {
     std::string holders;
     std::size_t count = 0;
     for (std::size_t place = 0; place < world_.machines; ++place) {
-      if (!machines_[state.machines.at(place)].runs(name)) continue;
+      if (!runs(state, place, name)) continue;
       holders += (count++ == 0 ? "n" : " and n") + std::to_string(place + 1);
     }
     if (count > 1) violate("one holder", holders + " have the name " + holder_name(name), state);
@@ -89,7 +112,7 @@ bool HolderSearch::are_all_held(const State& state) const {
   for (std::size_t name = 0; name < world_.names; ++name) {
     bool is_held = false;
     for (std::size_t place = 0; place < world_.machines; ++place) {
-      is_held = is_held || machines_[state.machines.at(place)].runs(name);
+      is_held = is_held || runs(state, place, name);
     }
     if (!is_held) return false;
   }
@@ -110,10 +133,9 @@ void HolderSearch::check_that_names_get_holders(State state) {
   for (std::size_t place = 0; place < world_.machines; ++place) {
     const HolderMachine& machine = machines_[state.machines.at(place)];
     if (!machine.agent) move_machine(state, place, {HolderEvent::Kind::start});
-    for (std::size_t name = 0; name < world_.names; ++name) {
-      const HolderMachine& started = machines_[state.machines.at(place)];
-      if (started.runs(name) && !started.is_linked.at(name)) {
-        move_machine(state, place, {HolderEvent::Kind::link, static_cast<Index>(name)});
+    for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
+      if (!machines_[state.machines.at(place)].is_linked.at(slot)) {
+        move_machine(state, place, {HolderEvent::Kind::link, static_cast<Index>(slot)});
       }
     }
   }
@@ -181,7 +203,8 @@ std::string HolderSearch::story() const {
 
 std::string HolderSearch::text_of(const State& state) const {
   const std::string node = "n" + std::to_string(state.move.place + 1);
-  const std::string name = holder_name(state.move.detail);
+  const std::string name = world_.has_siblings ? "sibling " + std::to_string(state.move.detail + 1)
+                                               : holder_name(state.move.detail);
   switch (state.move.kind) {
     case Move::Kind::begin: {
       std::string text = "n" + std::to_string(state.goose + 1) + " leads. Clocks:";
@@ -216,7 +239,7 @@ std::string HolderSearch::text_of(const State& state) const {
     case Move::Kind::start:
       return node + " starts again";
     case Move::Kind::link:
-      return node + " hears from the runner of " + name + ", whose command runs";
+      return node + " hears from the runner of " + name;
     case Move::Kind::end:
       return "on " + node + " the command of " + name + " ends";
     case Move::Kind::want_shorter:

@@ -44,6 +44,12 @@ HolderMachines::Index HolderMachines::begin(std::size_t place, bool is_fast) {
   HolderMachine machine{.place = static_cast<std::uint8_t>(place),
                         .is_fast = is_fast,
                         .is_unguarded = world_.unguarded == place && !world_.loses_guard};
+  if (world_.has_siblings) {
+    for (names::RunnerLease& runner : machine.runners) {
+      runner.on_response({.token = Token{1}, .cluster_id = cluster});
+      stop(runner);
+    }
+  }
   start(machine, clock_at(is_fast, 0));
   return keep(std::move(machine));
 }
@@ -87,7 +93,8 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
   return result;
 }
 
-/// A waiting runner connects immediately. One whose command is still running connects later.
+/// A waiting runner connects immediately. One whose command is still running connects later, and so
+/// do siblings.
 void HolderMachines::start(HolderMachine& machine, Instant now) const {
   ++machine.starts;
   machine.agent.emplace(
@@ -95,31 +102,32 @@ void HolderMachines::start(HolderMachine& machine, Instant now) const {
                                 .cluster = cluster,
                                 .promise = holder_promise * (world_.was_longer ? 2 : 1)},
       now);
-  for (std::size_t name = 0; name < world_.names; ++name) {
-    if (!machine.runs(name)) link(machine, now, name);
+  if (world_.has_siblings && machine.starts > 1) return;
+  for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
+    if (!machine.runs(slot)) link(machine, now, slot);
   }
 }
 
-void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t name) const {
-  machine.is_linked.at(name) =
-      machine.agent->attach(now, line_of(machine, name), holder_name(name), names::priority_default,
-                            world_.delay * fast_step, machine.is_unguarded);
+void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t slot) const {
+  machine.is_linked.at(slot) = machine.agent->attach(
+      now, line_of(machine, slot), holder_name(world_.name_of(slot)), names::priority_default,
+      world_.delay * fast_step, machine.is_unguarded);
 }
 
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
   const Duration takeover_delay =
       std::max(Duration{0}, minus_clock_drift(world_.delay * fast_step));
-  for (std::size_t name = 0; name < world_.names; ++name) {
-    names::RunnerLease& runner = machine.runners.at(name);
+  for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
+    names::RunnerLease& runner = machine.runners.at(slot);
     // Once the lease and the takeover delay have expired, the command's processes are dead.
     if (runner.until() && now >= *runner.until() + takeover_delay) stop(runner);
-    if (!machine.is_linked.at(name)) {
+    if (!machine.is_linked.at(slot)) {
       // The runner's node has exited, so the runner tries to reconnect.
-      if (machine.agent && !runner.until()) link(machine, now, name);
-      if (!machine.is_linked.at(name)) continue;
+      if (machine.agent && !runner.until() && !world_.has_siblings) link(machine, now, slot);
+      if (!machine.is_linked.at(slot)) continue;
     }
     if (world_.stops_silently && runner.until() && now >= *runner.until()) continue;
-    if (world_.repeats_answers && follow_repeats(machine, name, now)) continue;
+    if (world_.repeats_answers && follow_repeats(machine, slot, now)) continue;
     names::RunnerRequest request = runner.request(now);
     request.repeat = world_.repeats_answers;
     if (world_.has_last_resorts) {
@@ -127,7 +135,7 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
       request.last_resort =
           request.is == names::ClaimState::waits && (machine.place == 0 || runner.token());
     }
-    runner.on_response(machine.agent->on_request(now, line_of(machine, name), request));
+    runner.on_response(machine.agent->on_request(now, line_of(machine, slot), request));
     runner.set_unconfirmed_stop(world_.delay > 0 && runner.until());
   }
   // Discard the notifications, since the runners have just asked anyway.

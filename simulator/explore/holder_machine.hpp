@@ -48,7 +48,7 @@ class Kept {
   Table places_;
 };
 
-/// A machine with its node and one runner per name, all running the real code. The connection
+/// A machine with its node and its runners, all running the real code. The connection
 /// between runner and node has no latency.
 struct HolderMachine {
   std::uint8_t place = 0;
@@ -72,7 +72,7 @@ class HolderMachines {
   using Index = std::uint32_t;
   static constexpr Index none = ~Index{0};
 
-  /// An event at one machine. `detail` is a name, a term or a message.
+  /// An event at one machine. `detail` is a runner, a term or a message.
   struct Event {
     enum class Kind : std::uint8_t { time, read, ask, crash, die, start, link, end, lose_guard };
     Kind kind = Kind::time;
@@ -94,7 +94,7 @@ class HolderMachines {
 
  private:
   void start(HolderMachine& machine, Instant now) const;
-  void link(HolderMachine& machine, Instant now, std::size_t name) const;
+  void link(HolderMachine& machine, Instant now, std::size_t slot) const;
   void talk(HolderMachine& machine, Instant now) const;
   [[nodiscard]] Index keep(HolderMachine machine);
 

@@ -80,10 +80,9 @@ void HolderSearch::go_on_from(Index index) {
     const bool may_die = !world_.unguarded || (machine.is_unguarded && machine.runs(0));
     if (may_die && left.machines > 0) try_move(index, Kind::die, place);
     if (!is_up) try_move(index, Kind::start, place);
-    for (std::size_t name = 0; name < world_.names; ++name) {
-      if (!machine.runs(name)) continue;
-      if (is_up && !machine.is_linked.at(name)) try_move(index, Kind::link, place, name);
-      if (left.ends > 0) try_move(index, Kind::end, place, name);
+    for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
+      if (is_up && !machine.is_linked.at(slot)) try_move(index, Kind::link, place, slot);
+      if (machine.runs(slot) && left.ends > 0) try_move(index, Kind::end, place, slot);
     }
   }
   if (is_led && state.promise == Promise::is_long) try_move(index, Kind::want_shorter);
@@ -187,11 +186,12 @@ void HolderSearch::move_machine(State& state, std::size_t place, HolderEvent eve
   index = step.next;
   if (step.question != none) post(state, step.question);
   const HolderMachine& after = machines_[index];
-  for (std::size_t name = 0; name < world_.names; ++name) {
-    const auto token = after.runners.at(name).token();
-    if (!after.runs(name) || (before.runs(name) && before.runners.at(name).token() == token)) {
+  for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
+    const auto token = after.runners.at(slot).token();
+    if (!after.runs(slot) || (before.runs(slot) && before.runners.at(slot).token() == token)) {
       continue;
     }
+    const std::size_t name = world_.name_of(slot);
     std::uint32_t& highest = state.tokens.at(name);
     const auto number = static_cast<std::uint32_t>(token->value);
     if (number <= highest) {

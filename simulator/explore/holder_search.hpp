@@ -43,7 +43,7 @@ class HolderSearch {
   /// The maximum number of messages in flight. Any more are dropped.
   static constexpr std::size_t mail_max = 4;
 
-  /// An event. `place` is a machine; `detail` is a name or the index of a message.
+  /// An event. `place` is a machine; `detail` is the index of a runner or of a message.
   struct Move {
     enum class Kind : std::uint8_t {
       begin,
@@ -134,6 +134,7 @@ class HolderSearch {
   [[nodiscard]] Instant now_at(const State& state, std::size_t place) const;
   [[nodiscard]] names::GrantAuthority authority(const State& state, bool is_old) const;
   [[nodiscard]] bool may_get_shorter(const State& state) const;
+  [[nodiscard]] bool runs(const State& state, std::size_t place, std::size_t name) const;
   [[nodiscard]] bool are_all_held(const State& state) const;
   [[nodiscard]] bool is_settled(const State& state) const;
   void note_stop(State& state) const;
@@ -141,6 +142,7 @@ class HolderSearch {
   void check(const State& state);
   void check_vips(const State& state);
   void check_superseded(const State& state);
+  void check_siblings(const State& state);
   void check_promises(const State& state);
   void check_that_names_get_holders(State state);
   void violate(std::string invariant, std::string what, const State& state);

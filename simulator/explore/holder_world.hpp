@@ -71,6 +71,14 @@ struct HolderWorld {
   /// A holder asks only when it is woken, and lets its node answer each request repeatedly.
   /// Requires a world with one name.
   bool repeats_answers = false;
+  /// Each machine has two runners for its only name, like the workers of a web server. Both have
+  /// had a turn long ago, and after a restart of their node they reconnect in any order.
+  bool has_siblings = false;
+
+  /// The number of runners on each machine.
+  [[nodiscard]] std::size_t runners() const { return has_siblings ? 2 : names; }
+  /// The index of the name that a runner wants.
+  [[nodiscard]] std::size_t name_of(std::size_t runner) const { return has_siblings ? 0 : runner; }
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 

@@ -17,6 +17,15 @@ std::uint64_t first_number(std::uint64_t starts) {
   return (starts % starts_max) << 32U;
 }
 
+/// True if the runner that sent `request` goes to the front of the queue. After a restart of this
+/// node, the workers of a web server reconnect in any order, but only the one that had the turn can
+/// resume it, block the name (N12) or confirm the stop (N11).
+bool takes_precedence(const NameAgent::Entry& entry, const RunnerRequest& request,
+                      ClusterId cluster) {
+  if (entry.turn != NameAgent::TurnState::none || entry.blocks) return false;
+  return request.blocks || (request.cluster_id == cluster && request.token > entry.token);
+}
+
 void check_invariants(const NameAgent::Entry& it, Instant now,
                       std::vector<std::string_view>& violations) {
   using enum NameAgent::TurnState;
@@ -62,6 +71,10 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   std::erase(to_wake_, runner);
   Entry* const entry = entry_of(runner);
   if (entry == nullptr) return response;
+  if (takes_precedence(*entry, request, cluster_)) {
+    const auto it = std::ranges::find(entry->runners, runner, &Entry::AttachedRunner::id);
+    std::rotate(entry->runners.begin(), it, std::next(it));
+  }
   if (entry->runners.front().id != runner) {
     // Handles the case where a dead runner's keeper confirms the stop while another runner is
     // already waiting.

@@ -103,11 +103,12 @@ class NameAgent {
       bool has_vip = false;   ///< The service has, or might have, a virtual IP.
       bool operator==(const AttachedRunner&) const = default;
     };
-    /// The runners that want the name, oldest first. Only the first can get it.
+    /// The runners that want the name, oldest first, unless another knows of a later turn than this
+    /// node. Only the first can get the name.
     std::vector<AttachedRunner> runners{};
-    /// The state that the oldest runner reported in its last request.
+    /// The state that the first runner reported in its last request.
     ClaimState is = ClaimState::over;
-    /// When the oldest runner sent its last request.
+    /// When the first runner sent its last request.
     Instant last_request_at{};
     TurnState turn = TurnState::none;
     /// The token under which this node process holds or last held the name. A grant with a lower

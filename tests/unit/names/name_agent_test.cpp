@@ -139,6 +139,26 @@ TEST(NameAgent, lets_a_command_keep_running_across_a_node_restart) {
   EXPECT_EQ(node.ask(10ms), "mail runs 1011001");
 }
 
+TEST(NameAgent, resumes_the_turn_of_a_runner_that_reconnects_after_its_sibling) {
+  Node node{2};
+  for (const RunnerId it : {r1, r2}) node.attach(0s, it);
+  node.wait(0s, r1);
+  EXPECT_EQ(node.run(10ms, r2, first, 1s).token, first);
+  EXPECT_FALSE(node.wait(20ms, r1, Token{first.value + 1}).token);
+  EXPECT_EQ(node.ask(20ms), "mail runs 1011001");
+}
+
+TEST(NameAgent, keeps_the_order_of_runners_that_know_of_no_later_turn_in_this_cluster) {
+  Node node;
+  node.hold(0s);
+  node.attach(0s, r2);
+  node.wait(0s, r1, first);
+  node.wait(0s, r2, first);
+  const RunnerRequest foreign{.token = Token{first.value + 1}, .cluster_id = ClusterId{8}};
+  EXPECT_FALSE(node.agent.on_request(at(0s), r2, foreign).token);
+  EXPECT_EQ(node.agent.entries().at("mail").runners.front().id, r1);
+}
+
 TEST(NameAgent, ignores_a_claim_from_another_cluster) {
   Node node{2};
   node.attach(0s, r1);
