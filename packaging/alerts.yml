@@ -87,7 +87,7 @@ groups:
           summary: "{{ $labels.name }} keeps failing in {{ $labels.job }}"
           description: >-
             Run `journalctl -u duckduckgoose@{{ $labels.name }}` on the active machine to see the
-            errors.
+            errors. With the library, read the application's log.
 
       - alert: DuckDuckGooseServiceLostLease
         expr: increase(duckduckgoose_name_lapses_total[1h]) > 0

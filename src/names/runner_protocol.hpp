@@ -19,7 +19,7 @@
 ///     {"type":"report"}  Report           {"type":"call"}    RunnerWakeup
 ///     {"type":"job"}     JobRequest       {"type":"run"}     JobResponse
 ///     {"type":"hold"}    HoldRequest      {"type":"held"}    HoldResponse
-///                                         {"type":"notice"}  RunnerNotice
+///     {"type":"problem"} Problem          {"type":"notice"}  RunnerNotice
 ///
 /// A runner first reads the node's hello. After that, it sends a request whenever its state changes
 /// or it receives a RunnerWakeup. A runner that holds the name also sends requests to renew its
@@ -73,10 +73,11 @@ struct NodeHello {
   NodeId id{};  ///< The sending node's ID.
   /// A sentence on why the node rejects this runner. None: the runner is accepted.
   std::optional<std::string> refused{};
-  bool delays = false;   ///< The node supports takeover delays. Older versions ignore them.
-  bool jobs = false;     ///< The node supports scheduled jobs.
-  bool notices = false;  ///< The node sends RunnerNotices.
-  bool holds = false;    ///< The node accepts HoldRequests on this connection.
+  bool delays = false;    ///< The node supports takeover delays. Older versions ignore them.
+  bool jobs = false;      ///< The node supports scheduled jobs.
+  bool notices = false;   ///< The node sends RunnerNotices.
+  bool holds = false;     ///< The node accepts HoldRequests on this connection.
+  bool problems = false;  ///< The node shows the Problem of a program that uses the library.
   bool operator==(const NodeHello&) const = default;
 };
 
@@ -165,6 +166,15 @@ struct Report {
   /// has no address and no route, or its rules were refused. Empty: none of these applies.
   std::string vip_unusable{};
   bool operator==(const Report&) const = default;
+};
+
+/// What is wrong with the work of a program that uses the library. It is only shown to operators,
+/// and lasts until the next Problem or the end of the connection.
+struct Problem {
+  static constexpr std::size_t text_bytes_max = 200;
+  std::string text{};  ///< A clause, such as "the task raised OSError". Empty: nothing is wrong.
+  std::uint64_t count = 0;  ///< The number of failures since the last Problem.
+  bool operator==(const Problem&) const = default;
 };
 
 /// The node's response to a RunnerRequest.

@@ -55,6 +55,8 @@ void LibraryServer::on_line(Client& client, std::string_view text) {
     if (const auto* const hello = std::get_if<names::RunnerHello>(&*message)) greet(client, *hello);
   } else if (const auto* const request = std::get_if<names::RunnerRequest>(&*message)) {
     respond(client, *request);
+  } else if (const auto* const problem = std::get_if<names::Problem>(&*message)) {
+    set_problem(client, *problem);
   }
 }
 
@@ -90,7 +92,8 @@ void LibraryServer::send_hello(net::LocalConnection& connection,
       names::NodeHello{.version = std::string{datadir::program_version},
                        .id = NodeId{1},  // There is no node, but the protocol requires an ID.
                        .refused = refusal,
-                       .delays = true}));
+                       .delays = true,
+                       .problems = true}));
   if (!refusal) return;
   last_refusal_ = *refusal;
   log_.repeat(LogLevel::warn, "name", "refused program", "refused a program: " + *refusal);
@@ -105,6 +108,19 @@ void LibraryServer::respond(Client& client, const names::RunnerRequest& request)
   if (!response.token) response.why = listener_.describe().substr(0, why_bytes_max);
   client.connection->send(wire::encode_line(response));
   update_at(net::Loop::now());
+}
+
+void LibraryServer::set_problem(Client& client, const names::Problem& problem) {
+  failures_ += problem.count;
+  client.problem = problem.text;
+  if (problem.text.empty()) return;
+  log_.repeat(LogLevel::warn, "name", "problem", "the program reported a problem: " + problem.text);
+}
+
+std::string LibraryServer::problem() const {
+  const auto client =
+      std::ranges::find_if(clients_, [](const Client& it) { return !it.problem.empty(); });
+  return client == clients_.end() ? "" : client->problem;
 }
 
 void LibraryServer::drop(Client& client) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -37,12 +38,17 @@ class LibraryServer {
   [[nodiscard]] const elector::LibraryGranter& granter() const { return granter_; }
   /// Why a program was refused. Empty: none has been refused since one last waited for a turn.
   [[nodiscard]] const std::string& last_refusal() const { return last_refusal_; }
+  /// The problem that a connected program has reported. Empty: there is none.
+  [[nodiscard]] std::string problem() const;
+  /// The number of failures that programs have reported.
+  [[nodiscard]] std::uint64_t failures() const { return failures_; }
 
  private:
   struct Client {
     std::unique_ptr<net::LocalConnection> connection;
     std::optional<names::RunnerHello> hello{};  ///< None: the client has not been accepted.
     net::Timer hello_timer{};                   ///< Drops a client that is not accepted in time.
+    std::string problem{};                      ///< See names::Problem::text.
   };
 
   void accept(std::unique_ptr<net::LocalConnection> connection);
@@ -51,6 +57,7 @@ class LibraryServer {
   [[nodiscard]] std::optional<std::string> why_refuse(const names::RunnerHello& hello) const;
   void send_hello(net::LocalConnection& connection, const std::optional<std::string>& refusal);
   void respond(Client& client, const names::RunnerRequest& request);
+  void set_problem(Client& client, const names::Problem& problem);
   void drop(Client& client);
   void update_at(Instant at);
   void update();
@@ -65,6 +72,7 @@ class LibraryServer {
   std::unique_ptr<net::LocalServer> server_;
   std::list<Client> clients_;
   std::string last_refusal_;
+  std::uint64_t failures_ = 0;
   /// What the granter said when the listener was last told of a change.
   elector::LibraryGranter::Activity activity_{};
   bool wants_lease_ = false;

@@ -133,7 +133,8 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   gauge(wire::expects_spare_metric, it.expects_spare);
   out.gauge(wire::state_metric).add(1, {{"name", name_}, {"state", wire::enum_name(it.state)}});
   out.counter("duckduckgoose_name_failures_total",
-              "Number of times the command has failed on this machine.")
+              "Number of times the command has failed on this machine, or a program has "
+              "reported a failure.")
       .add(it.failures, {{"name", name_}});
   gauge({"duckduckgoose_store_up", "1 if the external store is responding and accepting writes."},
         it.is_store_healthy);

@@ -26,7 +26,7 @@ struct ProbeState {
   bool is_store_healthy = false;   ///< The store is responding and accepting this runner's writes.
   bool is_store_refusing = false;  ///< The store has refused the last request.
   bool expects_spare = true;       ///< The value of --expect-spare.
-  std::uint64_t failures = 0;      ///< How many times the command has exited with an error.
+  std::uint64_t failures = 0;      ///< How many times the command or a program has failed.
 };
 
 /// The HTTP server for --probe-port. It serves /healthz, /readyz, /metrics, /names/NAME/status and

@@ -49,6 +49,8 @@ std::string no_program_text(const RunnerFacts& facts) {
 std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   const std::string stands_aside = "this machine will not run " + facts.settings.name;
+  const LibraryServer* const server = facts.lease_source.library_server();
+  if (server != nullptr && !server->problem().empty()) return server->problem();
   if (facts.lease_source.has_lease()) {
     if (facts.lease_source.turn().stop_has_failed()) {
       if (std::string why = unit_stop_failure(facts.settings); !why.empty()) return why;
@@ -347,6 +349,7 @@ StateFacts state_facts_of(const RunnerFacts& facts) {
 
 ProbeState probe_state_of(const RunnerFacts& facts) {
   const names::Report report = report_of(facts);
+  const LibraryServer* const server = facts.lease_source.library_server();
   return {.why_unhealthy = why_unhealthy(facts, net::Loop::now()),
           .why_unready = why_unready(facts, report),
           .state = report.state,
@@ -356,7 +359,9 @@ ProbeState probe_state_of(const RunnerFacts& facts) {
           .is_store_healthy = facts.lease_source.trouble().empty(),
           .is_store_refusing = facts.lease_source.standing().refused_since.has_value(),
           .expects_spare = facts.settings.expects_spare,
-          .failures = facts.driver.supervisor().service().counts().exits.at("failure")};
+          .failures = server != nullptr
+                          ? server->failures()
+                          : facts.driver.supervisor().service().counts().exits.at("failure")};
 }
 
 supervise::LogVocabulary log_vocabulary_of(const Settings& settings) {

@@ -239,6 +239,11 @@ Flaw validate(const names::RenewResponse& response) {
   return first_flaw(response.end, validate_name);
 }
 
+Flaw validate(const names::Problem& problem) {
+  if (problem.text.size() <= names::Problem::text_bytes_max) return {};
+  return "text: must be at most " + std::to_string(names::Problem::text_bytes_max) + " bytes long";
+}
+
 Flaw validate(const names::RunnerHello& hello) {
   if (auto flaw = validate(ProtocolRange{hello.versions.min, hello.versions.max})) return flaw;
   // Apply the same rules as for a claim in a RenewRequest.

@@ -39,6 +39,7 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::optional<std::string> validate(const names::RenewResponse& response);
 [[nodiscard]] std::optional<std::string> validate(const names::RunnerHello& hello);
 [[nodiscard]] std::optional<std::string> validate(const names::NodeHello& hello);
+[[nodiscard]] std::optional<std::string> validate(const names::Problem& problem);
 
 [[nodiscard]] std::optional<std::string> validate(const InviteRequest& request);
 [[nodiscard]] std::optional<std::string> validate(const HandoverRequest& request);

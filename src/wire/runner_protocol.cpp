@@ -13,10 +13,12 @@ BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay, job,
                        records, notices, vips))
 BOOST_DESCRIBE_STRUCT(NodeHello, (),
-                      (versions, version, cluster, id, refused, delays, jobs, notices, holds))
+                      (versions, version, cluster, id, refused, delays, jobs, notices, holds,
+                       problems))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
                        unhealthy_token, units, stranded, gave_up, vip_unusable))
+BOOST_DESCRIBE_STRUCT(Problem, (), (text, count))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (number, name, wanted))
@@ -86,7 +88,8 @@ std::optional<std::string> validate(const RunnerResponseJson& shape) {
   return "token, lasts_us, promise_us and cluster_id must be all present or all absent";
 }
 
-constexpr std::array<std::string_view, 5> runner_types{"runner", "ask", "report", "job", "hold"};
+constexpr std::array<std::string_view, 6> runner_types{"runner", "ask",  "report",
+                                                       "job",    "hold", "problem"};
 constexpr std::array<std::string_view, 6> node_types{"node", "answer", "call",
                                                      "run",  "notice", "held"};
 
@@ -142,6 +145,8 @@ template <>
 inline constexpr bool omit_if_default<&names::NodeHello::notices> = true;
 template <>
 inline constexpr bool omit_if_default<&names::NodeHello::holds> = true;
+template <>
+inline constexpr bool omit_if_default<&names::NodeHello::problems> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerRequestJson::failed> = true;
 template <>
@@ -308,6 +313,7 @@ std::string encode_line(names::Report it) {
   while (!it.job.empty() && is_too_long()) it.job.pop_back();
   return runner_line(it);
 }
+std::string encode_line(const names::Problem& it) { return runner_line(it); }
 std::string encode_line(const names::NodeHello& it) { return node_line(it); }
 std::string encode_line(const names::RunnerResponse& it) { return node_line(it); }
 std::string encode_line(const names::RunnerWakeup& it) { return node_line(it); }

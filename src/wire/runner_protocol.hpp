@@ -24,8 +24,9 @@ struct UnknownMessage {
   bool operator==(const UnknownMessage&) const = default;
 };
 
-using RunnerMessage = std::variant<names::RunnerHello, names::RunnerRequest, names::Report,
-                                   jobs::JobRequest, names::HoldRequest, UnknownMessage>;
+using RunnerMessage =
+    std::variant<names::RunnerHello, names::RunnerRequest, names::Report, jobs::JobRequest,
+                 names::HoldRequest, names::Problem, UnknownMessage>;
 using NodeMessage =
     std::variant<names::NodeHello, names::RunnerResponse, names::RunnerWakeup, jobs::JobResponse,
                  names::RunnerNotice, names::HoldResponse, UnknownMessage>;
@@ -39,6 +40,7 @@ using NodeMessage =
 /// Encodes a Report as one line. Its texts and lists are shortened, beginning with the notes, until
 /// it fits in `line_bytes_max`, because the node would otherwise close the connection.
 [[nodiscard]] std::string encode_line(names::Report report);
+[[nodiscard]] std::string encode_line(const names::Problem& problem);
 [[nodiscard]] std::string encode_line(const names::NodeHello& hello);
 [[nodiscard]] std::string encode_line(const names::RunnerResponse& response);
 [[nodiscard]] std::string encode_line(const names::RunnerWakeup& wakeup);

@@ -96,7 +96,9 @@ tests:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
               summary: mail keeps failing in pond
-              description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
+              description: &keeps_failing >-
+                Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors. With
+                the library, read the application's log.
       - {eval_time: 150s, alertname: DuckDuckGooseNobodyHasName}
       - {eval_time: 150s, alertname: DuckDuckGooseServiceKeepsFailing}
 
@@ -150,7 +152,7 @@ tests:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
               summary: mail keeps failing in pond
-              description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
+              description: *keeps_failing
 
   - name: One service crashes each minute, and another one has crashed once.
     interval: 1m
@@ -167,7 +169,46 @@ tests:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
               summary: mail keeps failing in pond
-              description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
+              description: *keeps_failing
+
+  # Each replica reports from its third exception in a row, and then ends its turn after the pause.
+  - name: A task fails on both replicas, at intervals of 1 s (the job fast) and 30 s (the job slow).
+    interval: 30s
+    input_series:
+      - series: duckduckgoose_name_failures_total{job="fast", instance="a", name="mail"}
+        values: 0+15x14
+      - series: duckduckgoose_name_failures_total{job="fast", instance="b", name="mail"}
+        values: 0+15x14
+      - series: duckduckgoose_name_failures_total{job="slow", instance="a", name="mail"}
+        values: 0 0 1x5 2x5 3
+      - series: duckduckgoose_name_failures_total{job="slow", instance="b", name="mail"}
+        values: 0x4 1x5 2x3
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: DuckDuckGooseServiceKeepsFailing
+        exp_alerts:
+          - exp_labels: {job: fast, name: mail, severity: warning}
+            exp_annotations: {summary: mail keeps failing in fast, description: *keeps_failing}
+          - exp_labels: {job: slow, name: mail, severity: warning}
+            exp_annotations: {summary: mail keeps failing in slow, description: *keeps_failing}
+
+  - name: A task fails at intervals of 300 s, first on a and then on b. Later, it hangs on a.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_name_healthy{job="pond", instance="a", name="mail"}
+        values: 1x9 0x4 1x15 0x30
+      - series: duckduckgoose_name_healthy{job="pond", instance="b", name="mail"}
+        values: 1x24 0x4 1x31
+    alert_rule_test:
+      - {eval_time: 9m, alertname: DuckDuckGooseNameTrouble}
+      - eval_time: 11m
+        alertname: DuckDuckGooseNameTrouble
+        exp_alerts: &trouble_on_a
+          - exp_labels: {job: pond, instance: a, name: mail, severity: warning}
+            exp_annotations:
+              summary: a cannot run mail in pond
+              description: "Run `duckduckgoose status --name mail` on a to find the cause."
+      - {eval_time: 32m, alertname: DuckDuckGooseNameTrouble, exp_alerts: *trouble_on_a}
 
   - name: The lease of one service lapses once.
     interval: 1m

@@ -101,6 +101,7 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
       figures.notes.push_back({name, std::move(note)});
     }
   }
+  if (auto note = inputs.local.refusal_note()) figures.notes.push_back(*std::move(note));
   if (const auto& workload = inputs.context.settings.workload) {
     figures.keeper_hung = inputs.context.keeper.is_hung(net::Loop::now());
     for (const std::string& it : workload->notes()) figures.notes.push_back({std::nullopt, it});

@@ -43,6 +43,7 @@ class LocalServices {
   [[nodiscard]] const RunnerUnits& units() const { return units_; }
   [[nodiscard]] const MemberAddresses& member_addresses() const { return member_addresses_; }
   [[nodiscard]] const LapseLog& lapses() const { return lapses_; }
+  [[nodiscard]] std::optional<wire::Note> refusal_note() const { return runners_.refusal_note(); }
   /// The last report from the local runner for `name`. Empty: there is no runner.
   [[nodiscard]] names::Report report_for(const std::string& name) const;
   /// The state of a service on this machine. None: the machine neither has a runner for the service
@@ -50,7 +51,7 @@ class LocalServices {
   [[nodiscard]] std::optional<TimedStatus> local_runner(const std::string& name) const;
   /// The result of local_runner() for all services.
   [[nodiscard]] RunnerSync::MachineRunners local_runners() const;
-  /// How many times the service has started failing here since its runner connected.
+  /// How many times the service has failed here since its runner connected.
   [[nodiscard]] std::uint64_t failures_of(const std::string& name) const {
     return is_attached(name) ? runners_.failures_of(first_runner(name).id) : 0;
   }

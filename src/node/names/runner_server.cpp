@@ -127,6 +127,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   const auto* const report = message ? std::get_if<names::Report>(&*message) : nullptr;
   const auto* const job = message ? std::get_if<jobs::JobRequest>(&*message) : nullptr;
   const auto* const hold = message ? std::get_if<names::HoldRequest>(&*message) : nullptr;
+  const auto* const problem = message ? std::get_if<names::Problem>(&*message) : nullptr;
   Connection& runner = connections_.at(from);
   const bool needs_hello = request != nullptr || report != nullptr;
   const bool is_out_of_place =
@@ -144,6 +145,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   if (hello != nullptr) return greet(from, *hello);
   if (job != nullptr) return listener_.on_job(from, *job);
   if (hold != nullptr) return send(from, listener_.on_hold(*hold));
+  if (problem != nullptr && runner.is_library) return set_problem(runner, *problem);
   if (report != nullptr) {
     const bool begins = is_active(report->state) && !is_active(runner.report.state);
     set_report(runner, *report);
@@ -174,6 +176,17 @@ void RunnerServer::set_state(Connection& runner, names::ServiceState state, std:
   report.state = state;
   report.why = std::move(why);
   set_report(runner, std::move(report));
+}
+
+void RunnerServer::set_problem(Connection& runner, const names::Problem& problem) const {
+  runner.failures += problem.count;
+  names::Report report = runner.report;
+  report.trouble = problem.text;
+  set_report(runner, std::move(report));
+}
+
+std::optional<wire::Note> RunnerServer::refusal_note() const {
+  return net::Loop::now() < refusal_until_ ? std::optional{refusal_} : std::nullopt;
 }
 
 names::Report RunnerServer::report_of(names::RunnerId runner) const {
@@ -224,6 +237,10 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     context_.log.repeat(LogLevel::warn, "names", "refused runner",
                         "rejected a runner for " + hello.name + ": " + *refused);
   }
+  if (refused && hello.is_library()) {
+    refusal_ = {hello.name, "the node is refusing a program: " + *refused};
+    refusal_until_ = net::Loop::now() + refusal_note_time;
+  }
   if (!is_taken) end(who);
 }
 
@@ -236,7 +253,8 @@ void RunnerServer::send_hello(names::RunnerId to, const std::optional<std::strin
                             .delays = true,
                             .jobs = true,
                             .notices = connections_.at(to).wants_notices,
-                            .holds = connections_.at(to).is_job_client});
+                            .holds = connections_.at(to).is_job_client,
+                            .problems = connections_.at(to).is_library});
 }
 
 /// Without a secret, anyone who can reach this node has full access. Otherwise the caller is

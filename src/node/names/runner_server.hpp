@@ -15,6 +15,7 @@
 #include "node/context/context.hpp"
 #include "os/process/orphan_reaper.hpp"
 #include "wire/runner_protocol.hpp"
+#include "wire/status.hpp"
 
 namespace duckduckgoose::node {
 
@@ -77,11 +78,17 @@ class RunnerServer {
   [[nodiscard]] Instant state_since(names::RunnerId runner) const {
     return connections_.at(runner).state_since;
   }
-  /// How many times the runner has entered the state `failing`.
+  /// How many times the runner has entered the state `failing` or reported a failure.
   [[nodiscard]] std::uint64_t failures_of(names::RunnerId runner) const {
     return connections_.at(runner).failures;
   }
 
+  /// The latest refusal of a program that uses the library. Any local user can cause one, so no
+  /// other is kept. None: there has been none within `refusal_note_time`.
+  [[nodiscard]] std::optional<wire::Note> refusal_note() const;
+
+  /// A refused program retries every 5 s, so this allows for one late attempt.
+  static constexpr Duration refusal_note_time = std::chrono::seconds{12};
   /// The limit on active and waiting runners combined. Further runners are refused.
   static constexpr std::size_t runners_max = 2 * names::names_max;
   /// The limit on connections that have not sent a hello yet. Beyond it, the oldest is closed.
@@ -110,7 +117,7 @@ class RunnerServer {
     net::Timer timer{};      ///< The hello deadline, or the next poll after the runner has exited.
     names::Report report{};  ///< The runner's last report.
     Instant state_since{};   ///< When the service became running, waiting or down.
-    std::uint64_t failures = 0;  ///< How often `report.state` has become `failing`.
+    std::uint64_t failures = 0;  ///< See failures_of().
     /// The runner is a program that uses the library. It sends no reports, so the node generates
     /// them.
     bool is_library = false;
@@ -150,6 +157,7 @@ class RunnerServer {
   void poll_leftovers(names::RunnerId which, Duration backoff);
   void poll_process(names::RunnerId which, Duration backoff);
   void set_report(Connection& runner, names::Report report) const;
+  void set_problem(Connection& runner, const names::Problem& problem) const;
   void set_state(Connection& runner, names::ServiceState state, std::string why = {}) const;
   [[nodiscard]] const Connection* successor_of(const Connection& dead) const;
   [[nodiscard]] bool is_hook_pending(const Connection& dead) const;
@@ -165,6 +173,8 @@ class RunnerServer {
   std::map<names::RunnerId, Connection> connections_;
   std::uint64_t last_id_ = 0;     ///< The newest RunnerId.
   std::size_t runner_count_ = 0;  ///< The number of connections with `is_runner`.
+  wire::Note refusal_;            ///< See refusal_note().
+  Instant refusal_until_;         ///< When `refusal_` is no longer shown.
 };
 
 }  // namespace duckduckgoose::node

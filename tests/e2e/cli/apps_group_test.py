@@ -1,5 +1,6 @@
 """Who can use the library, and who can write a service file. Needs root, for a private /etc."""
 
+import json
 import os
 import pathlib
 import shutil
@@ -54,6 +55,23 @@ class Members(GroupTest):
         self.assertEqual(self.refusal(primary=APPS, name="report"), "")
         self.assertIn(ADVICE, self.refusal())
         self.assertNotIn("PrivateUsers", self.refusal())
+
+    def test_status_has_a_note_about_the_latest_refusal_until_the_refusals_stop(self):
+        def status():
+            return self.local.command("status", "--all", "--json", "--secret-file", self.secret)[1]
+
+        def status_after_refusals():
+            for name in "mail", "report":
+                self.assertIn(ADVICE, self.refusal(name=name))
+            return "is refusing" in (text := status()) and json.loads(text)
+
+        self.start(APPS)
+        survey = harness.until("`status --all` mentions a refusal", status_after_refusals)
+        note, = (it["what"] for it in survey["notes"] if "is refusing" in it["what"])
+        self.assertRegex(note, f"for service report: .*{ADVICE}")
+        self.assertNotIn("is refusing", str(survey["findings"]))
+        harness.until("the note has gone",
+                      lambda: "notes" in (text := status()) and "is refusing" not in text)
 
     def test_no_other_group_counts_even_if_it_is_the_group_of_the_node(self):
         self.start(OTHER, private_users=False)

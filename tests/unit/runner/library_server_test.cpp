@@ -232,6 +232,20 @@ TEST_F(LibrarySidecar, does_not_report_a_frozen_program_as_running) {
   expect_state("stopping", "is finishing its call");
 }
 
+TEST_F(LibrarySidecar, shows_a_problem_without_ending_the_turn) {
+  Program& leader = first_leader();
+  EXPECT_TRUE(leader.hello.problems);
+  leader.connection->send(wire::encode_line(names::Problem{"the task raised OSError", 2}));
+  EXPECT_FALSE(renew(leader).end);
+  EXPECT_THAT(log, HasSubstr("reported a problem: the task raised OSError"));
+  EXPECT_THAT(get(n1, n1, "/metrics").body, HasSubstr(R"(name_healthy{name="mail"} 0)"));
+  EXPECT_THAT(get(n1, n1, "/metrics").body, HasSubstr(R"(name_running{name="mail"} 1)"));
+  EXPECT_EQ(get(n1, n1, "/healthz").status, 200U);
+  leader.connection->send(wire::encode_line(names::Problem{"", 1}));
+  expect_state("running", "mail is on this machine");
+  EXPECT_THAT(get(n1, n1, "/metrics").body, HasSubstr(R"(name_failures_total{name="mail"} 3)"));
+}
+
 TEST_F(LibrarySidecar, does_not_take_a_block_for_a_stop) {
   ask(first_leader(), {.is = names::ClaimState::over, .blocks = true});
   expect_turn_after_grant(join(n2, 2));
@@ -246,7 +260,8 @@ TEST_F(LibrarySidecar, keeps_the_delay_within_the_lease_in_a_partition) {
   EXPECT_LT(std::chrono::abs(held_until - lease_end), 10ms);
   report(leader, names::ClaimState::waits);
   store.come_back();
-  EXPECT_TRUE(gets_turn(leader, next_poll)) << "expected no pause, because the program did not yield";
+  EXPECT_TRUE(gets_turn(leader, next_poll))
+      << "expected no pause, because the program did not yield";
   EXPECT_THAT(store.text(), HasSubstr("could-not-renew"));
 }
 

@@ -32,6 +32,12 @@ TEST(Line, is_rejected_with_an_explanation_if_invalid) {
   EXPECT_EQ(hello("[1,1]", "mail", "0"), "priority: must be between 1 and 255 (got 0)");
 }
 
+TEST(Line, limits_the_text_of_a_problem) {
+  EXPECT_EQ(why_refused(encode_line(names::Problem{std::string(200, 'x')})), "accepted");
+  EXPECT_EQ(why_refused(encode_line(names::Problem{std::string(201, 'x')})),
+            "text: must be at most 200 bytes long");
+}
+
 TEST(Line, omits_report_notes_that_do_not_fit) {
   const std::string note(line_bytes_max / 3, 'x');
   const std::string text = encode_line(names::Report{.trouble = "ill", .notes = {4, note}});
