@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 enum { line_max = 4096, cluster_max = 32, places_max = 5, path_max = 108, delay_ms_max = 300000 };
+enum { problem_max = 200 };
 enum { wakes_wait = 1, wakes_sleep = 2 };
 // Times are in microseconds, on the clock of now_us().
 #define MS INT64_C(1000)
@@ -30,7 +31,7 @@ enum { wakes_wait = 1, wakes_sleep = 2 };
 
 static int64_t sooner(int64_t a, int64_t b) { return a < b ? a : b; }
 
-// ---- JSON parsing.
+// ---- JSON.
 
 // Finds the value of a top-level key. Returns NULL if the key is missing.
 static const char* value_of(const char* json, const char* key) {
@@ -81,16 +82,60 @@ static int copy_text(const char* json, const char* key, char* text) {
   return 1;
 }
 
+// The size of the UTF-8 character at `text`, or 0 if it is malformed (RFC 3629, section 4).
+static size_t character_size(const char* text) {
+  const unsigned char* const at = (const unsigned char*)text;
+  if (at[0] < 0x80) return 1;
+  if (at[0] < 0xc2 || at[0] > 0xf4) return 0;
+  const size_t size = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+  for (size_t i = 1; i < size; ++i) {
+    if ((at[i] & 0xc0) != 0x80) return 0;
+  }
+  const int lowest = at[0] == 0xe0 ? 0xa0 : at[0] == 0xf0 ? 0x90 : 0x80;
+  const int highest = at[0] == 0xed ? 0x9f : at[0] == 0xf4 ? 0x8f : 0xbf;
+  return at[1] >= lowest && at[1] <= highest ? size : 0;
+}
+
+// Converts up to `limit` bytes of any text to the content of a JSON string, which can be twice as
+// long. The node would disconnect a program that sent invalid JSON or UTF-8.
+static void escape(const char* text, size_t limit, char* json) {
+  for (size_t done = 0; text[done] != '\0' && done < limit;) {
+    const char* const at = text + done;
+    const size_t size = character_size(at);
+    done += size != 0 ? size : 1;
+    if (done > limit) break;
+    if (size == 0) {
+      *json++ = '?';
+    } else if ((unsigned char)*at < ' ' || *at == '\x7f') {
+      *json++ = ' ';
+    } else {
+      if (*at == '"' || *at == '\\') *json++ = '\\';
+      memcpy(json, at, size);
+      json += size;
+    }
+  }
+  *json = '\0';
+}
+
 // ---- The rules: a state machine without I/O. Times and messages go in, and messages come out.
+
+// What the program has reported with ddg_report_problem().
+struct problem {
+  char text[2 * problem_max + 1];  // Escaped for JSON. Empty if there is no problem.
+  int count;                       // How many reports the node has yet to count.
+  int is_unsent;                   // The node has yet to hear about a change.
+  int64_t quiet_until;             // Changes before this time are combined into one message.
+};
 
 struct rules {
   char name[65];
   uint64_t mark[2];
   int priority;
   int alone;
-  int64_t stop;    // How long the program gets to fetch a turn, and to end it.
-  int64_t delay;   // The takeover delay that the program has asked for.
-  int has_delays;  // The node supports takeover delays.
+  int64_t stop;      // How long the program gets to fetch a turn, and to end it.
+  int64_t delay;     // The takeover delay that the program has asked for.
+  int has_delays;    // The node supports takeover delays.
+  int has_problems;  // The node accepts `problem` messages.
   int wants;
   int begun;                      // The program has fetched its turn.
   int has_news;                   // The program must be notified of a change.
@@ -105,6 +150,7 @@ struct rules {
   char cluster[cluster_max + 1];  // The cluster that issued the token.
   char goose[line_max];
   char why[line_max];
+  struct problem problem;
 };
 
 // The goose's clock can be 1% fast, and ours 1% slow.
@@ -135,6 +181,10 @@ static void write_hello(const struct rules* r, char* line) {
 static void read_hello(struct rules* r, const char* line) {
   r->has_delays = is_true(line, "delays");
   if (!r->has_delays) r->overtime = 0;
+  r->has_problems = is_true(line, "problems");
+  // The node forgets a problem when the connection closes.
+  r->problem.is_unsent = r->problem.text[0] != '\0' || r->problem.count != 0;
+  r->problem.quiet_until = 0;
   if (r->until == 0) r->why[0] = '\0';
   r->ask_at = 0;
 }
@@ -163,6 +213,20 @@ static void write_ask(struct rules* r, int64_t now, char* line) {
   r->ask_at = r->until != 0 || r->wants ? now + (pause > 10 * MS ? pause : 10 * MS) : NEVER;
 }
 
+// `text` is the result of escape().
+static void set_problem(struct rules* r, const char* text) {
+  struct problem* const problem = &r->problem;
+  if (text[0] == '\0' && problem->text[0] == '\0') return;
+  strcpy(problem->text, text);
+  if (text[0] != '\0' && r->has_problems && problem->count < INT_MAX) ++problem->count;
+  problem->is_unsent = 1;
+}
+
+// When to send the next `problem` message.
+static int64_t reports_at(const struct rules* r) {
+  return r->has_problems && r->problem.is_unsent ? r->problem.quiet_until : NEVER;
+}
+
 static void begin_turn(struct rules* r, int64_t now, uint64_t token, int64_t until) {
   r->token = token;
   r->until = until;
@@ -183,6 +247,8 @@ static void end_turn(struct rules* r) {
   r->overtime = 0;
   r->begun = 0;
   r->ask_at = 0;
+  set_problem(r, "");
+  r->problem.quiet_until = 0;  // The problem must be cleared before the stop is confirmed.
 }
 
 // The time until which the work can continue.
@@ -411,6 +477,19 @@ static int say(const ddg_election* e, const char* line) {
   return send(e->line, line, size, MSG_NOSIGNAL) == (ssize_t)size;
 }
 
+static void send_problem(ddg_election* e, int64_t now) {
+  struct problem* const problem = &e->rules.problem;
+  char line[line_max];
+  snprintf(line, sizeof line, "{\"type\":\"problem\",\"text\":\"%s\",\"count\":%d}\n",
+           problem->text, problem->count);
+  if (say(e, line)) {
+    problem->count = problem->is_unsent = 0;
+    problem->quiet_until = now + 250 * MS;
+  } else {
+    try_later(e, now);
+  }
+}
+
 static void set_trouble(ddg_election* e, int trouble) {
   if (trouble != e->trouble) e->rules.has_news = 1;
   e->trouble = trouble;
@@ -530,6 +609,7 @@ static void* speak(void* election) {
     int64_t now = now_us();
     lapse(r, now);
     if (!e->is_greeted && now >= e->retry_at) dial(e, now);
+    if (e->is_greeted && now >= reports_at(r)) send_problem(e, now);
     if (e->is_greeted && now >= r->ask_at) {
       char ask[line_max];
       write_ask(r, now, ask);
@@ -540,6 +620,7 @@ static void* speak(void* election) {
     if (now >= explains_at(e)) explain_kill(e);
     int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
     next = sooner(next, explains_at(e));
+    if (e->is_greeted) next = sooner(next, reports_at(r));
     // Re-arm the timer halfway to the deadline; otherwise it would kill the process too early.
     const int64_t over = sooner(r->until + r->overtime, r->last);
     if (e->kills && over > now) next = sooner(next, (now + over) / 2);
@@ -809,6 +890,20 @@ int ddg_left_ms(ddg_election* e, uint64_t token) {
   const int64_t left = e->rules.token == token ? over_at(&e->rules) - now_us() : 0;
   end(e);
   return left > 0 ? (int)sooner(left / MS, INT_MAX) : 0;
+}
+
+void ddg_report_problem(ddg_election* e, uint64_t token, const char* text) {
+  struct rules* const r = &e->rules;
+  char escaped[sizeof r->problem.text];
+  escape(text != NULL ? text : "", problem_max, escaped);
+  // Unlike begin() and end(), this makes no system call under the lock. A tight loop of reports
+  // could otherwise keep the election's thread from renewing the lease.
+  lock();
+  const int64_t before = reports_at(r);
+  if (r->begun && r->token == token) set_problem(r, escaped);
+  const int is_sooner = reports_at(r) < before;
+  unlock();
+  if (is_sooner) eventfd_write(e->poked, 1);
 }
 
 void ddg_stopped(ddg_election* e, uint64_t token) {

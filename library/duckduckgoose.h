@@ -83,6 +83,15 @@ int ddg_sleep_fd(ddg_election* election, uint64_t token);
  * delay. This is a good timeout for requests. 0: the program must no longer act. */
 int ddg_left_ms(ddg_election* election, uint64_t token);
 
+/* Tells the operator that this turn's work is failing, with a clause such as "the mail server is
+ * unreachable". The problem appears in the status and the metrics until the turn ends, another text
+ * replaces it, or NULL or "" clears it. Each report counts as one failure. It never ends the turn.
+ *
+ * Anyone can read the status, so keep secrets out of the text. Only its first 200 bytes are used,
+ * and control characters and invalid UTF-8 are replaced. The report is ignored if the token is
+ * stale, under `run --warm`, and if the node is too old. */
+void ddg_report_problem(ddg_election* election, uint64_t token, const char* text);
+
 /* Reports that all of this turn's work has stopped, including that of child processes. Another
  * program can then start immediately. A stale token is ignored. */
 void ddg_stopped(ddg_election* election, uint64_t token);

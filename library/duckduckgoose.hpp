@@ -55,6 +55,11 @@ class Turn {
   std::chrono::milliseconds left() const noexcept {
     return std::chrono::milliseconds{shared_ ? ddg_left_ms(shared_->election, token_) : 0};
   }
+  /// Tells the operator that the work is failing. An empty text clears the problem.
+  void report_problem(const char* text) const noexcept {
+    if (shared_) ddg_report_problem(shared_->election, token_, text);
+  }
+  void report_problem(const std::string& text) const noexcept { report_problem(text.c_str()); }
 
  private:
   friend class Election;

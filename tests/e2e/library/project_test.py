@@ -14,8 +14,8 @@ import unittest
 
 from tests.support import ROOT
 
-FUNCTIONS = ("fd", "goes_on", "goose", "join", "leave", "left_ms", "memory_lose", "memory_move",
-             "sleep", "sleep_fd", "stopped", "wait", "wake", "why")
+FUNCTIONS = ["fd", "goes_on", "goose", "join", "leave", "left_ms", "memory_lose", "memory_move",
+             "report_problem", "sleep", "sleep_fd", "stopped", "wait", "wake", "why"]
 PROJECT = """
 cmake_minimum_required(VERSION 3.18)
 project(mailer LANGUAGES CXX)
