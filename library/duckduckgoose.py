@@ -18,16 +18,21 @@ Times are in seconds. See duckduckgoose.h for the behaviour of each function.
 """
 
 import atexit
+import contextlib
 import ctypes
 import dis
 import errno
 import inspect
+import itertools
 import logging
+import math
 import os
 import select
 import sys
 import threading
 import time
+import traceback
+import weakref
 from types import CodeType, FrameType
 from typing import AsyncIterator, Callable, Iterator, Optional, Union
 
@@ -36,6 +41,12 @@ __version__ = "0.7.0"
 _Where = Union[str, int, "os.PathLike[str]", None]
 _INT_MAX = 2**31 - 1
 _STOP_TIME = 8.0
+_FAILURE_LIMIT = 3  # After this many exceptions in a row, lead() reports them and ends its turn.
+_YIELD_INTERVAL = 60.0  # It ends a turn at most this often, so that a shared outage stays calm.
+_RECOVERY_TIME = 60.0  # A call that has kept ending pieces for this long counts as a success.
+_MIN_HANG_TIME = 60.0  # A shorter piece is never reported to the node.
+_CHECK_INTERVAL = 1.0  # How often lead() checks the call in progress.
+_QUIET_WAIT = 3.0  # lead() explains any longer wait for a turn.
 _GENERATORS = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 _NOT_SYNCHRONOUS = ("the task must finish its work before it returns, so it cannot be `async def` "
                     "or a generator; call asyncio.run() in a plain function, or use join()")
@@ -75,6 +86,9 @@ for _name, *_types in (("join", ctypes.c_char_p, ctypes.POINTER(_Options)),
                        ("leave", ctypes.c_void_p),
                        ("memory_move", ctypes.c_char_p), ("memory_lose", ctypes.c_char_p)):
     getattr(_library, f"ddg_{_name}").argtypes = _types
+_has_problems = hasattr(_library, "ddg_report_problem")  # The system's copy might be 0.7.0.
+if _has_problems:
+    _library.ddg_report_problem.argtypes = [ctypes.c_void_p, ctypes.c_uint64, ctypes.c_char_p]
 
 
 class _Handle:
@@ -165,13 +179,63 @@ def _is_at_work(frame: Optional[FrameType], code: CodeType) -> bool:
             and dis.opname[code.co_code[frame.f_lasti]] not in ("YIELD_VALUE", "RESUME"))
 
 
+class _TaskCall:
+    """The progress of one call of lead()'s task, which consists of pieces of work and pauses.
+
+    Any thread can end a piece, because a task can delegate its work. So can a signal handler, which
+    is why there is no lock.
+    """
+
+    def __init__(self, turn: "Turn", hang_time: float) -> None:
+        self.turn = turn
+        self.piece_began = time.monotonic()
+        self.pauses: "set[object]" = set()  # One entry for each sleep in progress.
+        self.is_steady = False  # The call has kept ending pieces for _RECOVERY_TIME.
+        self._hang_time = hang_time
+        self._steady_since: Optional[float] = None
+        self._thread = threading.get_ident()
+        greenlet = sys.modules.get("greenlet")
+        self._greenlet = greenlet.getcurrent() if greenlet else None
+
+    def end_piece(self) -> None:
+        """Ends the piece in progress, and begins the next."""
+        now = time.monotonic()
+        has_hung = not self.pauses and now - self.piece_began >= self._hang_time
+        if self._steady_since is None or has_hung:
+            self._steady_since = now
+        elif now - self._steady_since >= _RECOVERY_TIME:
+            self.is_steady = True
+        self.piece_began = now
+
+    def location(self) -> str:
+        """Returns the line on which the task is waiting, followed by its stack."""
+        # sys._current_frames() does not include the green threads of gevent and eventlet.
+        top = getattr(self._greenlet, "gr_frame", None) or sys._current_frames().get(self._thread)
+        stack = traceback.StackSummary.extract(itertools.takewhile(
+            lambda it: it[0].f_code is not LeaderTask._call_task.__code__,
+            traceback.walk_stack(top) if top else ()))
+        if not stack:
+            return "an unknown line"
+        stack.reverse()
+        return f"{stack[0].filename}:{stack[0].lineno}\n{''.join(stack.format()).rstrip()}"
+
+
 class Turn:
     """A period during which this program holds the name. All work must stop before it ends."""
 
     def __init__(self, election: "Election", token: int) -> None:
         self._election, self.token = election, token
+        self._task_call: Optional[_TaskCall] = None  # Set while lead() is calling its task.
+        self._problems: "dict[str, bytes]" = {}  # By source. The node has only the last one.
+        self._problem_lock = threading.RLock()
 
     def goes_on(self) -> bool:
+        """Whether another piece of work can begin."""
+        if call := self._task_call:
+            call.end_piece()
+        return self._goes_on()
+
+    def _goes_on(self) -> bool:
         return (not self._election._is_stopping
                 and bool(_call(_library.ddg_goes_on, self._election._handle, self.token)))
 
@@ -180,27 +244,44 @@ class Turn:
         close() cut the pause short. A wake-up stays pending for the next wait().
         """
         end = time.monotonic() + seconds
-        while (left := end - time.monotonic()) > 0 and (fd := self._sleep_fd()) is not None:
-            try:
-                if self._election._is_stopping or _await_readable(fd, min(left, 3600)):
-                    break
-            finally:
-                os.close(fd)
+        with self._pause():
+            while (left := end - time.monotonic()) > 0 and (fd := self._sleep_fd()) is not None:
+                try:
+                    if self._election._is_stopping or _await_readable(fd, min(left, 3600)):
+                        break
+                finally:
+                    os.close(fd)
         return self._end_sleep()
 
     async def sleep_async(self, seconds: float) -> bool:
         """Like sleep(), for asyncio. It lets other tasks run even if `seconds` is 0."""
         end = time.monotonic() + seconds
-        while (fd := self._sleep_fd()) is not None:
-            try:
-                if self._election._is_stopping:
-                    end = 0
-                left = max(0.0, end - time.monotonic())
-                if await _await_readable_async(fd, min(left, 3600)) or not time.monotonic() < end:
-                    break
-            finally:
-                os.close(fd)
+        with self._pause():
+            while (fd := self._sleep_fd()) is not None:
+                try:
+                    if self._election._is_stopping:
+                        end = 0
+                    left = max(0.0, end - time.monotonic())
+                    if (await _await_readable_async(fd, min(left, 3600))
+                            or not time.monotonic() < end):
+                        break
+                finally:
+                    os.close(fd)
         return self._end_sleep()
+
+    @contextlib.contextmanager
+    def _pause(self) -> Iterator[None]:
+        """Ends the piece in progress, and begins the next only after the block."""
+        call, pause = self._task_call, object()
+        try:
+            if call:
+                call.end_piece()
+                call.pauses.add(pause)
+            yield
+        finally:
+            if call:
+                call.piece_began = time.monotonic()
+                call.pauses.discard(pause)
 
     def _sleep_fd(self) -> Optional[int]:
         """Returns None if the election is closed."""
@@ -215,10 +296,31 @@ class Turn:
 
     def _end_sleep(self) -> bool:
         _call(_library.ddg_sleep, self._election._handle, self.token, 0)
-        return self.goes_on()
+        return self._goes_on()
 
     def left(self) -> float:
         return _call(_library.ddg_left_ms, self._election._handle, self.token) / 1000
+
+    def report_problem(self, text: Optional[str]) -> None:
+        """Tells the operator that the work is failing, until the turn ends or None or "" clears
+        the problem. Anyone can read the status, so keep secrets out of the text.
+        """
+        if not isinstance(text, (str, type(None))):
+            raise TypeError(f"invalid problem {text!r}: expected a string or None")
+        self._set_problem("program", text or "")
+
+    def _set_problem(self, source: str, text: str) -> None:
+        """Keeps the sources apart, so that the program and lead() clear only their own problems."""
+        if not _has_problems or self._election._process != os.getpid():
+            return  # A forked child might have inherited the lock from a thread that held it.
+        with self._problem_lock:
+            was_shown = next(reversed(self._problems), None) == source
+            self._problems.pop(source, None)
+            if text:
+                self._problems[source] = text.replace("\0", " ").encode(errors="replace")
+            if text or was_shown:
+                _call(_library.ddg_report_problem, self._election._handle, self.token,
+                      next(reversed(self._problems.values()), None))
 
     def stopped(self) -> None:
         if self._election.turn is self:
@@ -304,6 +406,8 @@ class Election:
         self._is_woken = False
         self._is_stopping = False  # Set by LeaderTask.stop().
         self._trouble = 0  # The errno of the last ddg_why().
+        self._has_warned = False
+        self._is_in_memory = options.where == b"memory"
         self._process = os.getpid()
 
     def close(self) -> None:
@@ -380,7 +484,11 @@ class Election:
         why = self.why()
         before, self._trouble = self._trouble, ctypes.get_errno()
         if self._trouble != before and self._trouble in _WARNINGS:
-            _logger().warning(_WARNINGS[self._trouble], {"name": self._name, "why": why})
+            self._warn(_WARNINGS[self._trouble], {"name": self._name, "why": why})
+
+    def _warn(self, message: str, *arguments: object) -> None:
+        self._has_warned = True
+        _logger().warning(message, *arguments, stacklevel=2)
 
     def wake(self) -> None:
         self._is_woken = True
@@ -445,14 +553,93 @@ def join(name: str, where: _Where = None, priority: int = 100, stop_time: float 
         explain_kill=sys.__stderr__ is not None))  # Otherwise descriptor 2 can be any file.
 
 
+class _Monitor:
+    """Notices that lead()'s task keeps failing or is slow, and reports it."""
+
+    def __init__(self, election: Election, stop_time: float, has_delay: bool) -> None:
+        self.failures = 0  # Exceptions in a row, including those of earlier turns.
+        self._election, self._stop_time = election, stop_time
+        # Without a takeover delay, the program has not said how long a piece can take.
+        self._hang_time = max(3 * stop_time, _MIN_HANG_TIME) if has_delay else math.inf
+        self._call: Optional[_TaskCall] = None
+        self._lock = threading.Lock()  # Keeps a check from reporting on a call that has returned.
+        # When the piece of the last check began, and at what lengths to warn about and report it.
+        self._piece_began = self._warn_after = self._report_after = math.inf
+        self._is_closed = threading.Event()
+        threading.Thread(target=self._run, name=f"monitor {election._name}", daemon=True).start()
+
+    def close(self) -> None:
+        """Ends the monitor's thread."""
+        self._is_closed.set()
+
+    def begin_call(self, turn: Turn) -> _TaskCall:
+        """Starts timing a call that the current thread is about to make."""
+        call = self._call = turn._task_call = _TaskCall(turn, self._hang_time)
+        return call
+
+    def end_call(self, call: _TaskCall, exception: Optional[type]) -> None:
+        """Takes only the exception's type, because its message might contain secrets."""
+        with self._lock:
+            self._call = call.turn._task_call = None
+            if call.is_steady or exception is None:
+                self._reset_failures(call.turn)
+            if exception is not None:
+                self.failures += 1
+                if self.failures >= _FAILURE_LIMIT:
+                    call.turn._set_problem("failures", f"the task raised {exception.__name__} "
+                                                       f"{self.failures} times in a row")
+            call.turn._set_problem("hang", "")
+
+    def _reset_failures(self, turn: Turn) -> None:
+        self.failures = 0
+        turn._set_problem("failures", "")
+
+    def _run(self) -> None:
+        pause = period = min(_CHECK_INTERVAL, self._stop_time)
+        # Unlike a real thread, a green thread survives a fork.
+        while not self._is_closed.wait(max(pause, 0.01)) and self._election._process == os.getpid():
+            with self._lock:
+                call = self._call
+                length = self._check(call) if call else 0.0
+            if call and length >= self._warn_after:
+                self._warn_after = 2 * length
+                self._election._warn(
+                    "the task for service %s has spent %.1f s on one piece of work, but would have "
+                    "only %g s to stop in a handover; give its calls a timeout, or raise "
+                    "takeover_delay; it is waiting at %s",
+                    self._election._name, length, self._stop_time, call.location())
+            pause = min(period, self._warn_after - length)
+
+    def _check(self, call: _TaskCall) -> float:
+        """Updates the call's problems, and returns how long its current piece has lasted."""
+        # Read in this order, so that the length is never too long, even if this thread stalls.
+        now, is_paused, began = time.monotonic(), bool(call.pauses), call.piece_began
+        if call.is_steady:
+            self._reset_failures(call.turn)
+        if began != self._piece_began:
+            self._piece_began = began
+            self._warn_after, self._report_after = self._stop_time, self._hang_time
+            call.turn._set_problem("hang", "")
+        length = 0.0 if is_paused else now - began
+        if length >= self._report_after:
+            self._report_after = math.inf
+            call.turn._set_problem(
+                "hang", f"the task has made no progress for more than {self._hang_time:g} s")
+        return length
+
+
 class LeaderTask:
     """The background thread that lead() has started."""
 
     def __init__(self, election: Election, task: Callable[[Turn], object], interval: float,
-                 stop_time: float) -> None:
+                 stop_time: float, has_delay: bool = False) -> None:
         self._election, self._task = election, task
         self._interval, self._stop_time = interval, stop_time
         self._has_ended = False
+        self._yielded_at = -math.inf  # When exceptions last made this task end its turn.
+        self._monitor = _Monitor(election, stop_time, has_delay)
+        # weakref registers its exit handler, which deletes temporary directories, on first use.
+        weakref.finalize(self, lambda: None).detach()
         # Python waits for other threads before it runs exit handlers, so this must be a daemon.
         self._thread = threading.Thread(target=self._run, name=f"lead {election._name}",
                                         daemon=True)
@@ -485,6 +672,10 @@ class LeaderTask:
             time.sleep(0.005)
         return True
 
+    def why(self) -> str:
+        """Explains why there is no turn, or why it is ending. Empty while the task can work."""
+        return self._election.why()
+
     def _request_stop(self) -> None:
         self._election._is_stopping = True
         self._election.wake()
@@ -498,30 +689,71 @@ class LeaderTask:
                 try:
                     self._take_turn()
                 except OSError as error:  # A busy server can run out of descriptors for a while.
-                    _logger().warning("cannot wait for service %s: %s; retrying",
-                                      self._election._name, error)
+                    self._election._warn("cannot wait for service %s: %s; retrying",
+                                         self._election._name, error)
                     time.sleep(1)
         finally:
             self._election.close()
+            if not self._is_inherited():
+                self._monitor.close()
             self._has_ended = True
             _tasks.discard(self)
 
+    def _wait(self) -> Optional[Turn]:
+        """Waits for a turn, and logs the reason if that takes a while."""
+        election = self._election
+        turn = election.wait(None if self._is_inherited() else _QUIET_WAIT)
+        if turn or election._is_stopping:
+            return turn
+        message = "waiting for service %s: %s"
+        if election.goose() or election._has_warned or election._is_in_memory:
+            _logger().info(message, election._name, election.why())
+        else:
+            election._warn(message, election._name, election.why())
+        return election.wait()
+
     def _take_turn(self) -> None:
-        if turn := self._election.wait():
+        if not (turn := self._wait()):
+            return
+        name, why = self._election._name, "an error interrupted it"
+        try:
             with turn:
-                while turn.goes_on():
-                    self._call_task(turn)
-                    turn.sleep(self._interval)
+                _logger().info("turn for service %s started with token %d", name, turn.token)
+                why = self._work(turn)
+        finally:
+            # Logging can block, so first release the service and avoid being granted it again.
+            if self._election._is_stopping:
+                self._election.close()
+            _logger().info("turn for service %s ended: %s", name, why)
+
+    def _work(self, turn: Turn) -> str:
+        """Calls the task until the turn must end, and returns the reason."""
+        while turn.goes_on():
+            self._call_task(turn)
+            # Pause first, because without a spare the next turn begins immediately.
+            if (turn.sleep(self._interval) and self._monitor.failures >= _FAILURE_LIMIT
+                    and time.monotonic() - self._yielded_at >= _YIELD_INTERVAL):
+                self._yielded_at = time.monotonic()
+                self._election._warn(
+                    "the task for service %s failed %d times in a row; ending this turn so that "
+                    "another replica can try", self._election._name, self._monitor.failures)
+                return "the task keeps failing"
+        return "the task was stopped" if self._election._is_stopping else self.why()
 
     def _call_task(self, turn: Turn) -> None:
+        call = self._monitor.begin_call(turn)
         try:
             result = self._task(turn)  # A lambda can hide an `async def` or a generator.
             if inspect.isawaitable(result) or inspect.isgenerator(result):
                 raise TypeError(_NOT_SYNCHRONOUS)
-        except BaseException:  # sys.exit() would silently end the task on each replica in turn.
+        except BaseException as error:  # sys.exit() would silently end the task on each replica.
             if self._is_inherited():
                 raise
+            self._monitor.end_call(call, type(error))
             _logger().exception("the task for service %s failed", self._election._name)
+        else:
+            if not self._is_inherited():
+                self._monitor.end_call(call, None)
 
 
 _tasks: "set[LeaderTask]" = set()
@@ -545,7 +777,10 @@ def lead(name: str, task: Callable[[Turn], object], interval: float = 1.0, *, wh
          priority: int = 100, stop_time: float = _STOP_TIME, kill: bool = True, alone: bool = False,
          takeover_delay: float = 0.0) -> LeaderTask:
     """Calls task(turn) in a background thread whenever this program holds the name, with a pause of
-    `interval` after each call. Exceptions are logged. The other arguments are those of join().
+    `interval` after each call. The other arguments are those of join().
+
+    Exceptions and slow calls are logged. After three exceptions in a row, the problem is reported
+    to the node, and the turn ends so that another replica can try.
 
     The task must finish its work before it returns. LeaderTask.stop() runs at exit, but not after
     an unhandled SIGTERM.
@@ -557,7 +792,8 @@ def lead(name: str, task: Callable[[Turn], object], interval: float = 1.0, *, wh
     if not interval >= 0:
         raise ValueError(f"invalid interval {interval!r}: expected 0 or more seconds")
     election = join(name, where, priority, stop_time, kill, alone, takeover_delay)
-    return LeaderTask(election, task, interval, max(stop_time or _STOP_TIME, takeover_delay))
+    return LeaderTask(election, task, interval, max(stop_time or _STOP_TIME, takeover_delay),
+                      has_delay=takeover_delay > 0)
 
 
 def memory_move(name: str) -> None:

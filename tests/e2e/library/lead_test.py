@@ -63,14 +63,14 @@ class Lead(unittest.TestCase):
             self.calls.put(turn.token)
             if errors:
                 raise errors.pop()
-        with self.assertLogs("duckduckgoose") as log:
+        with self.assertLogs("duckduckgoose", "WARNING") as log:
             self.lead(task, 0.01)
             self.assertEqual(len({self.next_call() for _ in range(3)}), 1)
         self.assertEqual([it.exc_info[0] for it in log.records], [SystemExit, ValueError])
 
     def test_thread_survives_a_lack_of_descriptors(self):
         error = OSError(errno.EMFILE, "Too many open files")
-        with self.assertLogs("duckduckgoose"), \
+        with self.assertLogs("duckduckgoose", "WARNING"), \
                 mock.patch.object(duckduckgoose.Turn, "_sleep_fd", side_effect=error):
             mail = self.lead(self.calls.put)
             self.assertIsNot(self.next_call(), self.next_call())
@@ -97,16 +97,16 @@ class Lead(unittest.TestCase):
         mail = self.lead(lambda turn: (self.calls.put(turn), may_return.wait()), stop_time=0.1,
                          takeover_delay=0.2)
         self.next_call()
-        with self.assertLogs("duckduckgoose") as log:
+        with self.assertLogs("duckduckgoose", "WARNING") as log:
             self.assertFalse(mail.stop())
-        self.assertRegex(log.output[0], "service mail is still held.* within 0.2 s")
+        self.assertRegex("\n".join(log.output), "service mail is still held.* within 0.2 s")
         self.assertFalse(self.is_free())
         may_return.set()
         until("the service is free", self.is_free)
 
     def test_stop_does_not_wait_if_the_task_calls_it(self):
         handle = queue.Queue()
-        with self.assertNoLogs("duckduckgoose"):
+        with self.assertNoLogs("duckduckgoose", "WARNING"):
             handle.put(self.lead(lambda _: self.calls.put((handle.get().stop(), self.is_free()))))
             self.assertEqual(self.next_call(), (False, False))
         until("the service is free", self.is_free)
@@ -123,7 +123,7 @@ class Lead(unittest.TestCase):
                 self.lead(task)
         for hidden in asyncio.sleep(0), generator(None):
             self.addCleanup(hidden.close)
-            with self.assertLogs("duckduckgoose") as log:
+            with self.assertLogs("duckduckgoose", "WARNING") as log:
                 mail = self.lead(lambda _: hidden)
                 self.assertIn("async def", until("the error is logged", lambda: log.output)[0])
                 mail.stop()
