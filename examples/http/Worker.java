@@ -31,6 +31,8 @@ public class Worker {
   static final long PERIOD_MS = Long.parseLong(env("PERIOD_MS", "1000"));
   static final long POLL_MS = Math.min(PERIOD_MS, 1000);
   static final long DRAIN_MS = 5000;
+  // The longest shutdown. If your work is a batch, replace WORK_MS with the time for all of it.
+  static final long SHUTDOWN_MS = HOLD_MS + WORK_MS + DRAIN_MS + 2000;
 
   static final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -108,12 +110,18 @@ public class Worker {
     // /healthz says nothing about the election, so a replica keeps serving without its sidecar.
     server.createContext("/healthz", exchange -> respond(exchange, isDraining ? 503 : 200, ""));
 
-    // SIGTERM runs this hook, and the JVM exits as soon as the hook returns.
+    // SIGTERM and SIGINT run this hook, and the JVM exits as soon as the hook returns.
     var stop = new CountDownLatch(1);
     var stopped = new Semaphore(0);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> {
       stop.countDown();
-      stopped.acquireUninterruptibly();
+      try {
+        // If the work calls System.exit(), it waits for this hook. Without a limit, the replica
+        // would stay healthy and remain the leader, but never work again.
+        stopped.tryAcquire(SHUTDOWN_MS, MILLISECONDS);
+      } catch (InterruptedException error) {
+        Thread.currentThread().interrupt();
+      }
     }));
 
     try {

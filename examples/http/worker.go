@@ -119,7 +119,8 @@ func sendOneMail(ctx context.Context, token int64) error {
 
 func main() {
 	var isDraining atomic.Bool
-	stop, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	// The handler stays installed, so that a second signal cannot abort the call in progress.
+	stop, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "Hello from every replica")

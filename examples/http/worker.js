@@ -87,7 +87,8 @@ const server = http.createServer((request, response) => {
 server.listen(PORT);
 
 const stop = new AbortController();
-process.once("SIGTERM", () => stop.abort());
+// Keep the handlers installed, because npm forwards a second SIGTERM. PM2 sends SIGINT instead.
+for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => stop.abort());
 
 // Fail /healthz only after the work has finished, because the sidecar then hands over, which would
 // cut a batch short. Keep serving until load balancers have noticed too.

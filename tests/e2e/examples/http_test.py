@@ -256,15 +256,16 @@ class Loop:
         self.assertEqual(replica.wait(), self.code_after_sigterm)
         self.assertEqual(len(self.asked), 2)
 
-    def terminate_during_a_call(self, *responses):
+    def terminate_during_a_call(self, *responses, signals=(signal.SIGTERM,)):
         """Checks that the replica stays healthy while it works, and waits until it drains."""
         self.mail.call_s = ENDLESS_S
         replica = self.start(*responses)
         until("the replica works", self.mail.tokens)
-        replica.signal(signal.SIGTERM)
-        for _ in range(20):
-            self.mail.verify()  # Waits for a sign that the call is still in progress.
-            self.assertEqual(probe(replica, "/healthz")[0], 200)
+        for number in signals:
+            replica.signal(number)
+            for _ in range(20):
+                self.mail.verify()  # Waits for a sign that the call is still in progress.
+                self.assertEqual(probe(replica, "/healthz")[0], 200)
         self.mail.call_s = QUICK_CALL_S
         until_probe(replica, "/healthz", 503)
         self.assertEqual(self.mail.aborted, [])
@@ -272,6 +273,14 @@ class Loop:
     def test_finishes_its_call_after_sigterm_and_begins_no_other(self):
         self.terminate_during_a_call(*self.new_turn(1), *[self.hold(1)] * 5)
         self.assertEqual(self.mail.tokens(), [1])
+
+    def test_finishes_its_call_after_a_second_sigterm(self):
+        self.terminate_during_a_call(*self.new_turn(1), self.hold(1), signals=[signal.SIGTERM] * 2)
+
+    def test_finishes_its_call_after_sigint(self):
+        # A shell's background job ignores SIGINT, and the JVM would inherit that.
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        self.terminate_during_a_call(*self.new_turn(1), self.hold(1), signals=[signal.SIGINT])
 
 
 @dataclasses.dataclass
