@@ -2,6 +2,8 @@
 
 import asyncio
 import contextlib
+import os
+import smtplib
 from typing import AsyncIterator
 
 from starlette.applications import Starlette
@@ -11,6 +13,9 @@ import duckduckgoose
 
 def send_mail(turn: duckduckgoose.Turn) -> None:
     print("sending mail with token", turn.token, flush=True)
+    if host := os.getenv("SMTP_HOST"):
+        with smtplib.SMTP(host, timeout=5) as smtp:  # By default, smtplib waits indefinitely.
+            smtp.sendmail("app@example.com", "ops@example.com", "Subject: Hello\n\nHello")
 
 
 @contextlib.asynccontextmanager

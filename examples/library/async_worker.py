@@ -16,7 +16,7 @@ def send_digest(token: int) -> None:
 
 
 async def lead() -> None:
-    async with duckduckgoose.join("digest") as election:
+    async with duckduckgoose.join("digest", takeover_delay=5) as election:
         async for turn in election:
             while turn.goes_on():
                 await in_thread(send_digest, turn.token)

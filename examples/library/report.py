@@ -7,6 +7,6 @@ def write_report(token: int) -> None:
     print("writing the report with token", token, flush=True)
 
 
-with duckduckgoose.join("report") as report:
+with duckduckgoose.join("report", takeover_delay=5) as report:
     if turn := report.wait():
         write_report(turn.token)

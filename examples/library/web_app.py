@@ -3,6 +3,7 @@
 import http.server
 import os
 import signal
+import smtplib
 import sys
 
 import duckduckgoose
@@ -17,6 +18,9 @@ class Hello(http.server.BaseHTTPRequestHandler):
 
 def send_mail(turn: duckduckgoose.Turn) -> None:
     print("sending mail with token", turn.token, flush=True)
+    if host := os.getenv("SMTP_HOST"):
+        with smtplib.SMTP(host, timeout=5) as smtp:  # By default, smtplib waits indefinitely.
+            smtp.sendmail("app@example.com", "ops@example.com", "Subject: Hello\n\nHello")
 
 
 server = http.server.ThreadingHTTPServer(("localhost", int(os.getenv("PORT", "8000"))), Hello)

@@ -12,8 +12,14 @@ void send_one_mail(std::uint64_t token) {
   std::this_thread::sleep_for(std::chrono::milliseconds{100});
 }
 
+ddg_options mail_options() {
+  ddg_options options{};
+  options.takeover_delay_ms = 5000;  // The longest mail plus a tenth.
+  return options;
+}
+
 volatile std::sig_atomic_t stops = 0;
-duckduckgoose::Election mail{"mail"};
+duckduckgoose::Election mail{"mail", mail_options()};
 
 void stop(int) {
   stops = 1;

@@ -18,7 +18,7 @@ def stop(*_: object) -> None:
 
 
 stopping = False
-with duckduckgoose.join("mail") as election:
+with duckduckgoose.join("mail", takeover_delay=5) as election:
     signal.signal(signal.SIGTERM, stop)
     for turn in election:
         while turn.goes_on() and not stopping:

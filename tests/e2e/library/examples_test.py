@@ -3,11 +3,13 @@
 import os
 import pathlib
 import re
+import runpy
 import shutil
 import signal
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 from tests.support import ROOT, fake_store, harness
 from tests.support.library_fixture import WorkersTest, library_folder
@@ -58,7 +60,7 @@ class Examples(WorkersTest):
             run, asyncio.run = asyncio.run, lambda main: main.close()
             lead = runpy.run_path({str(EXAMPLES / "async_worker.py")!r})["lead"]
             join, began, may_end = duckduckgoose.join, threading.Event(), threading.Event()
-            duckduckgoose.join = lambda name: join(name, "memory")
+            duckduckgoose.join = lambda name, **_: join(name, "memory")
             lead.__globals__["send_digest"] = lambda _: (began.set(), may_end.wait())
             async def main():
                 task = asyncio.create_task(lead())
@@ -169,12 +171,30 @@ class Examples(WorkersTest):
                        env=environment)
         self.check_client(program)
 
+    def test_gunicorn_hook_stops_the_task_but_never_imports_the_application(self):
+        hook = runpy.run_path(EXAMPLES / "gunicorn_hooks.py")["worker_exit"]
+        hook(None, None)  # In the master. There is no such module here, so an import would fail.
+        with mock.patch.dict(sys.modules, app=mock.Mock()):
+            hook(None, None)
+            sys.modules["app"].mail.stop.assert_called_once_with()
+
+    def test_recipes_have_a_takeover_delay_that_the_timeouts_cover(self):
+        for call in re.findall(r'duckduckgoose\.(?:join|lead)\(".*', PAGE):
+            self.assertRegex(call, 'takeover_delay=|"memory"')
+        delay = max(map(int, re.findall(r"takeover_delay=(\d+)", PAGE)))
+        timeout, graceful = map(int, re.search(r"--timeout (\d+) --graceful-timeout (\d+)",
+                                               PAGE).groups())
+        self.assertGreater(timeout, 2 * delay)
+        manifest = (ROOT / "packaging/kubernetes-sidecar-library.yml").read_text()
+        self.assertGreaterEqual(int(re.search(r"GracePeriodSeconds: (\d+)", manifest)[1]),
+                                graceful + delay + 10)
+
     def test_code_blocks_in_the_manual_match_the_example_files(self):
         files = "\n".join(it.read_text() for it in EXAMPLES.iterdir() if it.is_file())
         pages = PAGE + "".join((ROOT / it).read_text(encoding="utf-8")
                                for it in ("README.md", "docs/applications.md"))
         blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", pages, re.MULTILINE | re.DOTALL)
-        self.assertEqual(len(blocks), 12)
+        self.assertEqual(len(blocks), 14)
         for block in blocks:
             self.assertIn(block, files)
 

@@ -31,7 +31,7 @@ def main(example, service, speed, owner, book):
         return lambda turn, seconds: sleep(turn, seconds / int(speed))
 
     join, turn = duckduckgoose.join, duckduckgoose.Turn
-    duckduckgoose.join = lambda *_: join(service)
+    duckduckgoose.join = lambda *_, **__: join(service)
     turn.sleep, turn.sleep_async = faster(turn.sleep), faster(turn.sleep_async)
     sys.setprofile(log)
     threading.setprofile(log)
