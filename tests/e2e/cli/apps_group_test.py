@@ -72,6 +72,7 @@ class Members(GroupTest):
         self.assertNotIn("is refusing", str(survey["findings"]))
         harness.until("the note has gone",
                       lambda: "notes" in (text := status()) and "is refusing" not in text)
+        harness.until("a later refusal brings the note back", status_after_refusals)
 
     def test_no_other_group_counts_even_if_it_is_the_group_of_the_node(self):
         self.start(OTHER, private_users=False)
