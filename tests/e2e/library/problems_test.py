@@ -97,6 +97,18 @@ class Nodes(Scenarios, ProblemsTest):
         until("the service has a spare",
               lambda: self.ask(node, "/names")["names"][0].get("waiting"))
 
+    def test_every_report_in_a_burst_counts_as_a_failure(self):
+        node = self.machine()
+        self.worker(node, sys.executable, "-B", "-c", """if True:
+            import duckduckgoose
+            with duckduckgoose.join("mail") as election:
+                turn = election.wait()
+                for number in range(1, 101):
+                    turn.report_problem(f"mail {number} has bounced")
+                turn.sleep(1000)""")
+        self.until_problem(node, "mail 100 has bounced")
+        self.assertEqual(self.metric(node, "failures_total"), 100)
+
     def test_problem_survives_a_restart_of_the_node(self):
         node = self.two_machines()[0]
         worker = self.worker(node, sys.executable, "-B", "-c", r"""if True:
