@@ -131,8 +131,7 @@ void LibraryServer::drop(Client& client) {
 
 void LibraryServer::follow_lease() {
   granter_.follow(elector_, lease_source_.turn().is_active());
-  const bool is_ending =
-      granter_.activity(net::Loop::now()) == elector::LibraryGranter::Activity::finishing;
+  const bool is_ending = granter_.activity(net::Loop::now()) == Activity::finishing;
   if (granter_.is_lease_unused() || is_ending) {
     for (const Client& it : clients_) {
       if (it.hello) it.connection->send(wire::encode_line(names::RunnerWakeup{}));
@@ -149,9 +148,17 @@ void LibraryServer::update_at(Instant at) {
 void LibraryServer::update() {
   const Instant now = net::Loop::now();
   if (const auto at = granter_.deadline(now)) update_at(*at);
-  if (const auto why = granter_.why_release(now)) lease_source_.give_back(*why, {});
+  const auto why = granter_.why_release(now);
+  if (why == ReleaseReason::lease_ran_low)
+    log_.warn("lease", "the lease was not renewed in time, so the program's turn has ended");
+  if (why) lease_source_.give_back(*why, {});
   if (activity_ == granter_.activity(now) && wants_lease_ == granter_.wants_lease(now)) return;
-  activity_ = granter_.activity(now);
+  const Activity before = std::exchange(activity_, granter_.activity(now));
+  if (activity_ == Activity::lost && before != Activity::lost) {
+    ++failures_;
+    log_.warn("name",
+              "a program disconnected during its turn; check whether it crashed or was killed");
+  }
   wants_lease_ = granter_.wants_lease(now);
   listener_.on_change();
 }

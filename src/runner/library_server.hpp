@@ -40,10 +40,11 @@ class LibraryServer {
   [[nodiscard]] const std::string& last_refusal() const { return last_refusal_; }
   /// The problem that a connected program has reported. Empty: there is none.
   [[nodiscard]] std::string problem() const;
-  /// The number of failures that programs have reported.
+  /// How many times a program has reported a failure, or has disconnected during its turn.
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
 
  private:
+  using Activity = elector::LibraryGranter::Activity;
   struct Client {
     std::unique_ptr<net::LocalConnection> connection;
     std::optional<names::RunnerHello> hello{};  ///< None: the client has not been accepted.
@@ -74,7 +75,7 @@ class LibraryServer {
   std::string last_refusal_;
   std::uint64_t failures_ = 0;
   /// What the granter said when the listener was last told of a change.
-  elector::LibraryGranter::Activity activity_{};
+  Activity activity_{};
   bool wants_lease_ = false;
   net::Timer timer_;  ///< Calls update().
 };

@@ -134,7 +134,7 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   out.gauge(wire::state_metric).add(1, {{"name", name_}, {"state", wire::enum_name(it.state)}});
   out.counter("duckduckgoose_name_failures_total",
               "Number of times the command has failed on this machine, or a program has "
-              "reported a failure.")
+              "reported a failure or disconnected during its turn.")
       .add(it.failures, {{"name", name_}});
   gauge({"duckduckgoose_store_up", "1 if the external store is responding and accepting writes."},
         it.is_store_healthy);

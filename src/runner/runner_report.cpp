@@ -278,7 +278,8 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
   std::string source_trouble = facts.lease_source.trouble();
   if (const auto turn = unfinished_turn(facts))
     return turn->why + (source_trouble.empty() ? "" : "; " + source_trouble);
-  if (facts.lease_source.has_lease()) {
+  const bool is_releasing = !is_program_working(facts) && !facts.lease_source.turn().is_active();
+  if (facts.lease_source.has_lease() && !is_releasing) {
     const auto lease = facts.lease_source.lease();
     if (facts.lease_source.has_unconfirmed_stop() && lease && net::Loop::now() >= lease->until) {
       return "this machine has lost its lease on " + facts.settings.name +

@@ -11,7 +11,8 @@ namespace duckduckgoose::runner {
 namespace {
 
 /// Why a turn ended, as a human-readable phrase that follows the machine's name.
-std::string why_over(ReleaseReason reason, bool serves_library) {
+std::string why_over(ReleaseReason reason, const Settings& settings) {
+  const bool serves_library = !settings.external_store->library_socket.empty();
   switch (reason) {
     case ReleaseReason::stopped:
     case ReleaseReason::removed:
@@ -19,8 +20,9 @@ std::string why_over(ReleaseReason reason, bool serves_library) {
     case ReleaseReason::unhealthy:
       return "failed its health command";
     case ReleaseReason::command_failed:
-      return serves_library ? "lost its program or had a failing hook"
-                            : "failed at its command or a hook";
+      return serves_library && settings.workload->programs.on_goose.empty()
+                 ? "lost its program"
+                 : "failed at its command or a hook";
     case ReleaseReason::command_ended:
       return serves_library ? "ended its turn" : "has finished its command";
     case ReleaseReason::keeper_silent:
@@ -198,7 +200,7 @@ void StoreLeaseSource::send(const Turn::Effects& effects) {
       poller_->pause();
       break;
     case release:
-      elector_->end_turn(effects.why ? why_over(*effects.why, library_.has_value())
+      elector_->end_turn(effects.why ? why_over(*effects.why, settings_)
                                      : elector::reason_stop_failed);
       reconcile();
       break;
@@ -254,7 +256,7 @@ std::string StoreLeaseSource::waiting_text() const {
   if (library_ && elector_->may_hold(net::Loop::now())) return RunnerLeaseSource::waiting_text();
   if (library_ && holder() == elector::sanitised(store_settings_.machine)) {
     return "waiting as a spare for " + settings_.name +
-           " until the lease of another sidecar on this machine is released or expires";
+           " until the lease of an earlier sidecar on this machine is released or expires";
   }
   if (!record.holder.empty()) {
     return RunnerLeaseSource::waiting_text() + ", which is on " +
@@ -278,7 +280,7 @@ std::vector<std::string> StoreLeaseSource::variables() const {
 
 std::string StoreLeaseSource::end_cause(ReleaseReason why) const {
   return store_settings_.machine + " " +
-         std::string{elector::display_text(why_over(why, library_.has_value()))};
+         std::string{elector::display_text(why_over(why, settings_))};
 }
 
 }  // namespace duckduckgoose::runner

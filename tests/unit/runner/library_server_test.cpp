@@ -224,6 +224,14 @@ TEST_F(LibrarySidecar, waits_for_the_delay_of_a_program_that_disconnects) {
   expect_state("failing", "disconnected without ending its turn");
   expect_turn_after_grant(join(n1, 2));
   EXPECT_THAT(store.text(), HasSubstr("lost-its-program"));
+  EXPECT_THAT(get(n1, n1, "/metrics").body, HasSubstr(R"(name_failures_total{name="mail"} 1)"));
+}
+
+TEST_F(LibrarySidecar, does_not_claim_the_service_while_it_releases_the_lease) {
+  first_leader().connection.reset();
+  log.clear();
+  ASSERT_TRUE(cluster.run_until([this] { return holder().empty(); }, 1min));
+  EXPECT_THAT(log, Not(HasSubstr("mail is on this machine")));
 }
 
 TEST_F(LibrarySidecar, does_not_report_a_frozen_program_as_running) {
@@ -263,6 +271,7 @@ TEST_F(LibrarySidecar, keeps_the_delay_within_the_lease_in_a_partition) {
   EXPECT_TRUE(gets_turn(leader, next_poll))
       << "expected no pause, because the program did not yield";
   EXPECT_THAT(store.text(), HasSubstr("could-not-renew"));
+  EXPECT_THAT(log, HasSubstr("the lease was not renewed in time"));
 }
 
 TEST_F(LibrarySidecar, begins_no_turn_with_a_lease_that_is_running_out) {
@@ -328,7 +337,7 @@ TEST_F(LibrarySidecar, keeps_a_grant_when_it_restarts) {
   EXPECT_FALSE(renew(join(n1, 1)).token);
   expect_state("stopping", "is finishing its call");
   expect_turn_after_grant(join(n1, 2), 15s + next_poll);
-  EXPECT_THAT(log, HasSubstr("another sidecar on this machine"));
+  EXPECT_THAT(log, HasSubstr("an earlier sidecar on this machine"));
 }
 
 }  // namespace
