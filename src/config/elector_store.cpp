@@ -80,9 +80,12 @@ Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call
           "--name {} conflicts with {}: the service is named after the Lease, so omit --name",
           name->text, it.location_);
     }
+    // A sidecar creates its Lease only after a program has joined, so `status` must not treat a
+    // missing Lease as an error there.
+    const bool has_sidecar = call.values.find(Opt::library_socket).has_value();
     it.kubernetes_ = {.access = read_api_access(call.values.environment()),
                       .lease = **lease,
-                      .may_create = call.command.takes_program};
+                      .may_create = call.command.takes_program || has_sidecar};
   } else if (given->text.starts_with(script)) {
     const std::string path = given->text.substr(script.size());
     if (const std::string problem = validate_path(path); !problem.empty()) {

@@ -295,7 +295,6 @@ Expected<int> run_store_status(const ParsedCommand& call) {
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   if (!read_result) {
     CommandError error = read_result.error();
-    // A sidecar does not create its Kubernetes Lease before a program has joined.
     if (call.values.find(Opt::library_socket))
       error.message += "; on this machine: " + describe_local_runner(call, (*store)->name());
     return std::unexpected(error);

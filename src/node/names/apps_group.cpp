@@ -55,7 +55,10 @@ std::optional<std::string> why_group_refuses(const net::LocalConnection& socket,
   const int error = lstat(service_file.c_str(), &found) == 0 ? 0 : errno;
   if (error == ENOENT) return std::nullopt;
   const std::string rule = "members of duckduckgoose-apps can join only services without a file";
-  if (error == 0) return rule + ", but " + service_file + " exists; use another name";
+  if (error == 0) {
+    return rule + ", but " + service_file +
+           " exists; use another name, or delete the file if no runner uses it";
+  }
   return rule + ", but the node cannot check " + service_file + ": " +
          std::generic_category().message(error) + "; let all users enter its directories";
 }

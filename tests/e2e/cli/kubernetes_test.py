@@ -196,6 +196,14 @@ class LeaseTest(PodTest):
         self.assertIn("Lease shop/mail does not exist", errors)
         self.assertEqual(self.api.objects, {})
 
+    def test_status_beside_a_sidecar_does_not_blame_a_missing_lease(self):
+        code, output, errors = harness.call("status", env=harness.environment(
+            DUCK_ELECTOR="kubernetes:mail", DUCK_LIBRARY_SOCKET=f"{self.folder}/mail.sock",
+            **self.api.variables))
+        self.assertEqual((code, errors), (harness.TRY_AGAIN, ""))
+        self.assertIn("on this machine: no sidecar is listening", output)
+        self.assertEqual(self.api.objects, {})
+
     def test_lease_needs_a_namespace_outside_a_pod(self):
         (ACCOUNT / "namespace").unlink()
         code, _, errors = harness.call("run", "--elector", "kubernetes:mail", "--", "true")
