@@ -21,8 +21,8 @@ spec:
     metadata: {labels: {app: mail}}
     spec:
       serviceAccountName: mail
-      # Must cover your application's shutdown, which includes the call in progress. The sidecar stops afterwards. If the
-      # application has not ended its turn, the sidecar needs the takeover delay plus 10 s to release the Lease. 75 s
+      # Must cover your application's shutdown, which includes the call in progress. The sidecar stops afterwards. If
+      # the application has not ended its turn, the sidecar needs the takeover delay plus 10 s to release the Lease. 75 s
       # covers gunicorn's --graceful-timeout 45 and a delay of 20 s.
       terminationGracePeriodSeconds: 75
       securityContext:

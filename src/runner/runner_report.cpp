@@ -202,8 +202,7 @@ std::string grace_warning(const RunnerFacts& facts) {
     const std::string advice =
         facts.settings.external_store
             ? "make sure that DUCK_LEASE is at least four times the delay and that "
-              "DUCK_STOP_TIMEOUT "
-              "exceeds the delay, or use a sidecar with --library-socket"
+              "DUCK_STOP_TIMEOUT exceeds the delay, or use a sidecar with --library-socket"
             : "run the program beside a node without a runner, or use holds over HTTP";
     return "under --warm, the program's takeover delay gives it no extra time if the lease "
            "expires; " +
