@@ -106,6 +106,8 @@ ProbedNodes outsiders_in(const Evidence& it) {
 /// Finds outsiders that belong to another cluster. If one of them is that cluster's goose, it is
 /// running the same workload as ours.
 void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
+  // The others might have just created the very cluster that the seed is waiting for.
+  if (!own_cluster(it.results)) return;
   for (const ProbedNode* const node : outsiders_in(it)) {
     const wire::Status& status = *node->status;
     const bool is_goose = it.goose && status.mode == wire::Mode::goose;

@@ -12,15 +12,19 @@ std::string dial_address_of(const ProbedNode& node) {
   return node.dial_address.empty() ? node.address : node.dial_address;
 }
 
-std::vector<const ProbedNode*> responding_members(const ProbeResults& results) {
+std::optional<ClusterId> own_cluster(const ProbeResults& results) {
   const auto seed = std::ranges::find_if(results.nodes, [&](const ProbedNode& it) {
     return it.status && it.status->id == results.seed;
   });
+  return seed == results.nodes.end() ? results.seed_cluster : seed->status->cluster_id;
+}
+
+std::vector<const ProbedNode*> responding_members(const ProbeResults& results) {
+  const auto cluster = own_cluster(results);
   std::vector<const ProbedNode*> members;
-  if (seed == results.nodes.end()) return members;
   for (const ProbedNode& it : results.nodes) {
-    const bool is_member = it.status && it.status->cluster_id == seed->status->cluster_id &&
-                           it.status->role != wire::NodeRole::removed;
+    const bool is_member =
+        it.status && it.status->cluster_id == cluster && it.status->role != wire::NodeRole::removed;
     if (is_member) members.push_back(&it);
   }
   return members;

@@ -96,12 +96,18 @@ struct ProbeResults {
   std::optional<std::vector<wire::JobStatus>> jobs{};
   /// The node that supplied the member list. 0: no node responded.
   NodeId seed{};
+  /// The seed's cluster when it supplied that list. None: it was not in a cluster yet.
+  std::optional<ClusterId> seed_cluster{};
   /// The port of the node that systemd starts on this machine. None: its unit is not installed.
   std::optional<std::uint16_t> installed_node_port{};
   std::vector<PairTest> pairs{};  ///< One entry for each pair of connected voters.
 };
 
-/// The nodes that responded and are in the same cluster as ProbeResults::seed.
+/// The cluster that ProbeResults::seed last reported, even if that node has since stopped
+/// responding. None: it was not in a cluster.
+[[nodiscard]] std::optional<ClusterId> own_cluster(const ProbeResults& results);
+
+/// The nodes that responded and are in own_cluster().
 [[nodiscard]] std::vector<const ProbedNode*> responding_members(const ProbeResults& results);
 
 /// The goose, according to the nodes that responded. The pointers refer into ProbeResults.

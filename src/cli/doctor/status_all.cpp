@@ -62,12 +62,13 @@ void add_new(std::vector<ProbedNode>& nodes, ProbedNode node) {
 
 /// The members as `seed` lists them. Two can share an address if a host has lost its data: the new
 /// node then responds there, and the goose soon replaces the old one.
-std::vector<ProbedNode> listed_by(const ProbedNode& seed, const MembersResponse& list) {
+std::vector<ProbedNode> listed_by(const ProbedNode& seed,
+                                  const std::vector<wire::MemberStatus>& members) {
   // A new node's member list is empty.
   std::vector<ProbedNode> nodes{
       {.id = seed.id, .address = seed.status->address, .dial_address = dial_address_of(seed)}};
   for (const bool connected : {true, false}) {
-    for (const wire::MemberStatus& it : list.members) {
+    for (const wire::MemberStatus& it : members) {
       if (it.connected == connected) add_new(nodes, {.id = it.id, .address = it.address});
     }
   }
@@ -93,9 +94,10 @@ const ProbedNode* best_seed(const std::vector<ProbedNode>& nodes, NodeId preferr
 /// Replaces `answers.nodes` with the members of the seed's cluster, plus any other expected nodes.
 void list_nodes(const ParsedCommand& call, const ProbedNode& seed, ProbeResults& results) {
   results.seed = seed.id;
+  results.seed_cluster = seed.status->cluster_id;
   const auto target = make_target(call.values, dial_address_of(seed), discovery_timeout);
   const auto list = target ? fetch_members(call.values, *target) : std::unexpected(target.error());
-  std::vector<ProbedNode> nodes = listed_by(seed, list.value_or(MembersResponse{}));
+  std::vector<ProbedNode> nodes = listed_by(seed, list ? list->members : seed.status->members);
   for (ProbedNode& it : results.nodes) {
     const bool is_known =
         it.status && std::ranges::find(nodes, it.id, &ProbedNode::id) != nodes.end();
@@ -266,12 +268,14 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
   const auto goose = find_goose(results);
   results.tenures = merge_tenures(seen, goose ? goose->best_status->token : std::nullopt);
   if (goose) {
-    const auto seed = std::ranges::find(results.nodes, results.seed, &ProbedNode::id);
-    if (seed != results.nodes.end()) {
-      results.services = probe_services(call.values, discovery_timeout, *seed);
-      if (const auto target = make_target(call.values, dial_address_of(*seed), discovery_timeout)) {
-        if (auto jobs = fetch_jobs(*target)) results.jobs = *std::move(jobs);
-      }
+    // The seed might have stopped responding, and only a node that sees the goose can replace it.
+    const auto rank = [&results](const ProbedNode* it) {
+      return std::tuple{it->id == results.seed, it->status->goose.has_value(), !it->relay};
+    };
+    const ProbedNode& source = *std::ranges::max(responding_members(results), {}, rank);
+    results.services = probe_services(call.values, discovery_timeout, source);
+    if (const auto target = make_target(call.values, dial_address_of(source), discovery_timeout)) {
+      if (auto jobs = fetch_jobs(*target)) results.jobs = *std::move(jobs);
     }
     add_cordoned_runners(results);
     add_names_not_taken(call, results);

@@ -235,6 +235,22 @@ class WithFakeNode(SurveyTest):
         self.answer(third, 2, goose=None, cause="2 of 3 voters unreachable")
         self.assertEqual(self.survey(first)[:2], (WRONG, {"disagrees"}))
 
+    def test_other_members_are_still_trusted_if_the_first_node_fails_after_responding(self):
+        goose, first, _ = self.servers
+        respond = first.answer
+
+        def fail_after_listing_the_members(method, target, body):
+            if target.startswith("/members"):
+                first.answer = lambda *_: (500, {})
+            return respond(method, target, body)
+
+        first.answer = fail_after_listing_the_members
+        code, found, answer = self.survey(first)
+        self.assertEqual((code, found), (WRONG, {"unreachable"}))
+        self.assertEqual(answer["goose"]["address"], goose.address)
+        self.assertIn("/names", [path.split("?")[0] for server in self.servers if server != first
+                                 for _, path in server.asked])
+
     def test_unresponsive_node_is_reported_after_the_timeout(self):
         first = self.servers[0]
         with socket.create_server(("127.0.0.1", 0)) as silent:

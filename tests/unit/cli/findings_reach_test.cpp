@@ -87,6 +87,24 @@ TEST(Reach, name_resolution_failure_mentions_a_firewall_only_if_the_node_is_not_
   EXPECT_THAT(told(results), testing::Each(testing::HasSubstr("behind NAT")));
 }
 
+TEST(Reach, members_do_not_become_outsiders_if_the_seed_stops_responding) {
+  ProbeResults results = test::three_nodes();
+  results.seed_cluster = results.nodes[0].status->cluster_id;
+  test::silence(results.nodes[0], QueryError::refused, "refused the connection");
+  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("a:4001 refused the connection")));
+  results.nodes[2].status->cluster_id = ClusterId{8};
+  EXPECT_THAT(told(results),
+              testing::Contains(testing::StartsWith("c:4001 belongs to a different cluster")));
+}
+
+TEST(Reach, no_reset_is_advised_while_the_seed_has_no_cluster) {
+  ProbeResults results = test::three_nodes();
+  wire::Status& seed = *results.nodes[0].status;
+  seed.cluster_id.reset();
+  seed.goose.reset();
+  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("a:4001 sees no goose")));
+}
+
 TEST(Relay, prefers_the_local_node_and_falls_back_to_any_connected_node) {
   ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const auto relay_of_c = [&] {
