@@ -134,8 +134,9 @@ std::string advice_for(const NoMajority& it) {
            "nodes, run `duckduckgoose reset` on each, and start them again";
   }
   if (!it.may_be_permanent) return {};
-  return "; if they never come back, stop a surviving voter, run `duckduckgoose recover` on its "
-         "data directory, and start it again";
+  return "; if they never come back, first verify that they are down and not just unreachable, "
+         "then stop a surviving voter, run `duckduckgoose recover` on its data directory, and "
+         "start it again";
 }
 
 std::string text_of(const NoMajority& it, bool names_voters = true) {

@@ -129,8 +129,8 @@ TEST(NoGoose, explains_a_pending_bootstrap_or_a_lost_quorum) {
   EXPECT_EQ(
       told(NoMajority{3, {{"B", "refused"}, {"C", "refused"}}, true}),
       "no_majority: 2 of 3 voters are unreachable: B (refused), C (refused); if they never come "
-      "back, stop a surviving voter, run `duckduckgoose recover` on its data directory, and start "
-      "it again");
+      "back, first verify that they are down and not just unreachable, then stop a surviving "
+      "voter, run `duckduckgoose recover` on its data directory, and start it again");
 }
 
 TEST(NoGoose, says_how_long_the_node_must_wait_before_voting) {
