@@ -113,11 +113,16 @@ StartDecision decide_founding(const std::string& name, const StartSettings& star
                   "--expect " + std::to_string(expect) + ": --join lists " + *doubled + " twice");
   }
   if (slots.size() != expect) {
+    std::string listed =
+        slots.empty() ? "none" : std::to_string(slots.size()) + ": " + joined(slots);
+    if (slots.size() < expect) {
+      listed +=
+          "; list each node under its own name, and do not lower the number, because the nodes "
+          "might then create separate clusters";
+    }
     return refuse(StartErrorKind::options,
                   "--expect " + std::to_string(expect) + " requires --join to list all " +
-                      std::to_string(expect) + " nodes, but it lists " +
-                      (slots.empty() ? std::string{"none"}
-                                     : std::to_string(slots.size()) + ": " + joined(slots)));
+                      std::to_string(expect) + " nodes, but it lists " + listed);
   }
   return PollTargets{name, start.join, BootstrapConfig{name, std::move(slots), start.promise, {}}};
 }

@@ -194,11 +194,20 @@ TEST(Start, bootstraps_with_expect_only_if_join_lists_all_the_nodes) {
       {"no addresses",
        fresh_record(),
        {.expect = 3},
-       "options: --expect 3 requires --join to list all 3 nodes, but it lists none"},
+       "options: --expect 3 requires --join to list all 3 nodes, but it lists none; list each node "
+       "under its own name, and do not lower the number, because the nodes might then create "
+       "separate clusters"},
       {"too few addresses",
        fresh_record(),
        {.join = {"a:1", "b:1"}, .expect = 3},
-       "options: --expect 3 requires --join to list all 3 nodes, but it lists 2: a:1, b:1"},
+       "options: --expect 3 requires --join to list all 3 nodes, but it lists 2: a:1, b:1; list "
+       "each "
+       "node under its own name, and do not lower the number, because the nodes might then create "
+       "separate clusters"},
+      {"too many addresses",
+       fresh_record(),
+       {.join = {"a:1", "b:1"}, .expect = 1},
+       "options: --expect 1 requires --join to list all 1 nodes, but it lists 2: a:1, b:1"},
       {"a duplicate address",
        fresh_record(),
        {.join = {"a:1", "b:1", "a:1"}, .expect = 3},
