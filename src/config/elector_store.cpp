@@ -60,6 +60,18 @@ Descriptor make_mailbox(std::string& location) {
 
 }  // namespace
 
+Expected<void> check_not_url(const SettingValue& location) {
+  const std::size_t end = location.text.find("://");
+  if (end == std::string::npos || location.text.starts_with("script://")) return {};
+  const SettingValue scheme{.text = location.text.substr(0, end) + "://...",
+                            .source = location.source};
+  return quoted_value_error(
+      scheme,
+      "expected script:FILE, not a URL; use the script for your store, such as "
+      "script:/usr/share/duckduckgoose/electors/postgresql.sh, and set the variables that its "
+      "header lists");
+}
+
 Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call) {
   const auto given = call.values.find(Opt::elector);
   if (!given) {
@@ -68,6 +80,7 @@ Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call
                   "--lease requires --elector; for a cluster of nodes, set the election timeout "
                   "with `duckduckgoose set promise` instead");
   }
+  if (auto valid = check_not_url(*given); !valid) return std::unexpected(valid.error());
   const auto name = call.values.find(Opt::name);
   Elector it;
   it.location_ = given->text;

@@ -16,6 +16,10 @@
 
 namespace duckduckgoose::config {
 
+/// Fails if `location` is a URL, such as that of a database. The error does not repeat the URL,
+/// because it might contain a password.
+[[nodiscard]] Expected<void> check_not_url(const SettingValue& location);
+
 /// This machine's access to the external store given by --elector. The runner calls Kubernetes
 /// directly, but runs a store script through helper processes. If the runner dies, its keeper
 /// starts new helper processes and frees the lease record.

@@ -21,6 +21,7 @@ struct WireError {
 }
 
 /// Formats a rejected value for an error message: quoted, truncated, without control characters.
+/// A URL that has a user or parameters might contain a password, so only its scheme is shown.
 [[nodiscard]] std::string quoted(std::string_view value);
 
 }  // namespace duckduckgoose::wire

@@ -325,6 +325,8 @@ Expected<int> run_store_handover(const ParsedCommand& call) {
 
 Expected<int> run_try_elector(const ParsedCommand& call) {
   const std::string& place = call.arguments.front();
+  if (auto valid = config::check_not_url({.text = place, .source = "try-elector"}); !valid)
+    return std::unexpected(valid.error());
   if (!place.starts_with("script:")) {
     return refuse(exit_code::usage, "invalid script {}: expected script:FILE", wire::quoted(place));
   }

@@ -136,6 +136,22 @@ class ElectorTest(RunTest):
         self.store.is_away = False
         self.started(2)
 
+    def test_database_url_is_refused_without_showing_its_password(self):
+        url = "postgres://app:open$esame@db:5432/app"
+        for words in (["run", "--elector", url, "--name", "mail", "--", "true"],
+                      ["status", "--elector", url, "--name", "mail"], ["try-elector", url]):
+            with self.subTest(words[0]):
+                code, _, err = harness.call(*words)
+                self.assertEqual(code, harness.USAGE, err)
+                self.assertRegex(err, '"postgres://...".*electors/postgresql.sh')
+                self.assertNotIn("esame", err)
+
+    def test_script_path_can_begin_with_several_slashes(self):
+        elector = self.store.elector.replace("script:", "script://")
+        code, out, err = harness.call("status", "--elector", elector, "--name", "mail")
+        self.assertEqual(code, harness.TRY_AGAIN, err)
+        self.assertIn("mail is down", out + err)
+
     def test_refuses_invalid_or_conflicting_options(self):
         script = self.store.elector
         plain = pathlib.Path(self.folder, "plain")

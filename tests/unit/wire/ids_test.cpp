@@ -63,6 +63,14 @@ TEST(ClusterName, must_be_1_to_64_safe_ascii_characters) {
   EXPECT_FALSE(parse_cluster_name(std::string(65, 'x')));
 }
 
+TEST(Quoted, shows_only_the_scheme_of_a_url_that_might_contain_a_password) {
+  EXPECT_EQ(wire::quoted("postgres://app:secret@db/app"), "\"postgres://...\"");
+  EXPECT_EQ(wire::quoted("jdbc:mysql://db/app?password=secret"), "\"jdbc:mysql://...\"");
+  EXPECT_EQ(wire::quoted("sqlserver://db;password=secret"), "\"sqlserver://...\"");
+  EXPECT_EQ(wire::quoted("http://db:4001/status"), "\"http://db:4001/status\"");
+  EXPECT_EQ(wire::quoted("10.0.0.7@eth0"), "\"10.0.0.7@eth0\"");
+}
+
 TEST(Quoted, replaces_control_characters_and_truncates_long_values) {
   EXPECT_EQ(wire::quoted("a\n\x1b[31mb\x7f"), "\"a??[31mb?\"");
   EXPECT_EQ(wire::quoted(std::string(81, 'x')), "\"" + std::string(80, 'x') + "...\"");
