@@ -40,9 +40,10 @@ using HandoverEvaluator = std::function<Expected<int>(const Expected<net::Client
                                       const wire::HandoverRequest& request,
                                       const HandoverEvaluator& judge);
 
-/// Waits until `end`, plus extra_wait_time(), for services that have left the machine `from` to run
-/// elsewhere. `before` has their status from before the move. Fails with exit code 1 if a service
-/// has failed (see MovedService). Does nothing with --no-verify.
+/// Waits for services that have left the machine `from` to run elsewhere. `before` has their status
+/// from before the move. With --timeout, the wait lasts until `end`. Otherwise the timeout of `node`
+/// starts again, and extra_wait_time() is added. Fails with exit code 1 if a service has failed
+/// (see MovedService). Does nothing with --no-verify.
 [[nodiscard]] Expected<void> verify_moves(const Values& values, TargetNode node, NodeId from,
                                           std::span<const wire::ServiceStatus> before,
                                           std::chrono::steady_clock::time_point end);

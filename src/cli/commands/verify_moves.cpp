@@ -72,11 +72,13 @@ Expected<void> verify_moves(const Values& values, TargetNode node, NodeId from,
                             std::span<const wire::ServiceStatus> before,
                             std::chrono::steady_clock::time_point end) {
   if (before.empty() || values.has_flag(Opt::no_verify)) return {};
+  // A slow stop must not use up the time in which a failed start would show.
+  if (!values.has_flag(Opt::timeout))
+    end = std::chrono::steady_clock::now() + node.timeout + extra_wait_time(values, before);
   node.timeout = std::min(node.timeout, goose_query_timeout);
   std::vector<MovedService> moves;
   for (const wire::ServiceStatus& it : before) moves.emplace_back(it, from);
-  const std::string trouble =
-      follow_moves(values, moves, node, end + extra_wait_time(values, before));
+  const std::string trouble = follow_moves(values, moves, node, end);
   std::string failures;
   for (const MovedService& it : moves) {
     if (!it.failure().empty()) {

@@ -50,6 +50,17 @@ class PlannedMove(ServiceTest):
             self.assertEqual(cordon.wait(harness.LIMIT), 0)
             self.assertIn(f"is now running on {self.b.address}", cordon.stderr.read())
 
+    def test_slow_stop_does_not_use_up_the_time_for_the_start(self):
+        """The stop and the failing start together take longer than the default timeout."""
+        self.run_at(self.a.port, "--stop-timeout", "30s",
+                    cmd=["sh", "-c", "trap 'sleep 7; exit' TERM; sleep 1000 & wait"])
+        self.until_state("running")
+        self.run_at(self.b.port, "--health", "false")
+        self.until_machines("running", "waiting")
+        code, _, err = self.hand_over()
+        self.assertEqual(code, 1, err)
+        self.assertRegex(err, f"failed on {self.b.address}: .*its health check")
+
     def test_cordon_fails_if_the_spare_loses_power_during_the_start(self):
         self.begin("--health", "false", "--start-timeout", "80s")
         self.make_c_the_goose()
