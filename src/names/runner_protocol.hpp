@@ -165,6 +165,8 @@ struct Report {
   /// A sentence on why a virtual IP cannot work on this machine: its link is down, its interface
   /// has no address and no route, or its rules were refused. Empty: none of these applies.
   std::string vip_unusable{};
+  /// The state is `failing`, but the command is running, so the service might still recover.
+  bool command_alive = false;
   bool operator==(const Report&) const = default;
 };
 

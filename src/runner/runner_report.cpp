@@ -265,6 +265,8 @@ names::Report report_of(const RunnerFacts& facts) {
   report.stranded = report.state == names::ServiceState::failing && stayed != nullptr &&
                     stayed->cause == supervise::GiveUpCause::unhealthy &&
                     !facts.driver.supervisor().service().is_restarting(now);
+  report.command_alive = report.state == names::ServiceState::failing &&
+                         facts.driver.supervisor().service().is_command_running();
   report.gave_up = !facts.lease_source.has_lease() &&
                    facts.driver.supervisor().stand_aside().recent_failover(now) != nullptr;
   // The supervisor starts a warm command only after the processes of the earlier run are dead.

@@ -8,7 +8,8 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, job, cordoned, unready, stranded,
-                       unhealthy_token, stop_failed, delay, units, gave_up, vip_unusable))
+                       unhealthy_token, stop_failed, delay, units, gave_up, vip_unusable,
+                       command_alive))
 
 namespace json {
 
@@ -30,6 +31,8 @@ template <>
 inline constexpr bool omit_if_default<&RunnerStatus::gave_up> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::vip_unusable> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerStatus::command_alive> = true;
 
 }  // namespace json
 

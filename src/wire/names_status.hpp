@@ -109,6 +109,7 @@ struct ServiceStatus {
   bool link_down = false;  ///< The network link for one of the virtual IPs is down on the holder.
   std::vector<std::string> units{};  ///< The service's systemd units on its holder.
   std::string vip_unusable{};        ///< The holder's names::Report::vip_unusable.
+  bool command_alive = false;        ///< The holder's names::Report::command_alive.
   bool operator==(const ServiceStatus&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;

@@ -17,7 +17,7 @@ BOOST_DESCRIBE_STRUCT(NodeHello, (),
                        problems))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
-                       unhealthy_token, units, stranded, gave_up, vip_unusable))
+                       unhealthy_token, units, stranded, gave_up, vip_unusable, command_alive))
 BOOST_DESCRIBE_STRUCT(Problem, (), (text, count))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
@@ -125,6 +125,8 @@ template <>
 inline constexpr bool omit_if_default<&names::Report::gave_up> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Report::vip_unusable> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Report::command_alive> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Report::reaped> = true;
 template <>

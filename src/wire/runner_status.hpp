@@ -35,6 +35,7 @@ struct RunnerStatus {
   std::vector<std::string> units{};  ///< See names::Report::units.
   bool gave_up = false;              ///< See names::Report::gave_up.
   std::string vip_unusable{};        ///< See names::Report::vip_unusable.
+  bool command_alive = false;        ///< See names::Report::command_alive.
   bool operator==(const RunnerStatus&) const = default;
 };
 

@@ -33,6 +33,8 @@ void MovedService::update(Instant now, const wire::ServiceStatus& status, const 
   if (status.disabled || (old_token_ && status.token == old_token_)) return succeed();
   is_back_ = status.goose && status.goose->id == from_;
   note_failures(status);
+  is_attempt_alive_ =
+      !is_back_ && (status.command_alive || status.state == starting || status.state == running);
   if (status.goose && !is_back_ && status.state == running && vip_failure_.empty() &&
       has_state_lasted(status, *status.goose)) {
     return succeed();

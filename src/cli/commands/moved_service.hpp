@@ -34,6 +34,8 @@ class MovedService {
   [[nodiscard]] bool is_settled() const { return is_settled_; }
   /// True if the last report placed the service on the machine that it was to leave.
   [[nodiscard]] bool is_back() const { return is_back_; }
+  /// True if the service has failed, but its latest attempt was alive in the last report.
+  [[nodiscard]] bool might_recover() const { return is_attempt_alive_ && !failure_.empty(); }
   /// What has gone wrong, with the machine and the cause. Empty: nothing, or it has been overcome.
   [[nodiscard]] const std::string& failure() const {
     return vip_failure_.empty() ? failure_ : vip_failure_;
@@ -55,6 +57,7 @@ class MovedService {
   /// Since when the service has been back, gone or in an unknown state.
   std::optional<Instant> out_of_sight_since_;
   bool is_back_ = false;
+  bool is_attempt_alive_ = false;  ///< Another machine is starting or running the service.
   bool is_settled_ = false;
 };
 

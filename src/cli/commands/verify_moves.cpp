@@ -12,12 +12,16 @@
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/moved_service.hpp"
 #include "os/clock.hpp"
+#include "supervise/supervisor/restart_policy.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
 
 constexpr Duration move_poll_interval = std::chrono::milliseconds{100};
+/// After two crashes, a command counts as running only once it has become stable.
+constexpr Duration recovery_time =
+    supervise::RestartPolicy::stable_uptime + MovedService::proven_uptime;
 
 /// Asks the machine directly, and then through `relay` in case it is behind NAT.
 bool is_responding(const Values& values, const TargetNode& relay,
@@ -31,6 +35,7 @@ bool is_responding(const Values& values, const TargetNode& relay,
 /// Polls until every move is settled or the time is up. Returns the last poll's error, if any.
 std::string follow_moves(const Values& values, std::vector<MovedService>& moves,
                          const TargetNode& node, std::chrono::steady_clock::time_point end) {
+  const auto recovery_end = values.has_flag(Opt::timeout) ? end : end + recovery_time;
   std::set<std::string> printed;
   std::map<NodeId, bool> probed;  // A dead machine costs a timeout, so each is asked only once.
   const MovedService::Probe responds = [&](const wire::GooseStatus& machine) {
@@ -52,8 +57,9 @@ std::string follow_moves(const Values& values, std::vector<MovedService>& moves,
       if (!move.failure().empty() && printed.insert(move.failure()).second)
         print_error("warning: " + move.failure());
     }
+    const bool might_recover = std::ranges::any_of(moves, &MovedService::might_recover);
     if (std::ranges::all_of(moves, &MovedService::is_settled) ||
-        std::chrono::steady_clock::now() >= end) {
+        std::chrono::steady_clock::now() >= (might_recover ? recovery_end : end)) {
       return services ? "" : services.error().message;
     }
   }

@@ -82,7 +82,8 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
                       .delay = first.delay,
                       .units = std::move(report.units),
                       .gave_up = report.gave_up,
-                      .vip_unusable = std::move(report.vip_unusable)},
+                      .vip_unusable = std::move(report.vip_unusable),
+                      .command_alive = report.command_alive},
                      runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
   if (report.state == waiting && context_.directory.is_cordoned()) {

@@ -101,6 +101,7 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
       show_state(shown, status);
       shown.units = status.units;
       shown.vip_unusable = status.vip_unusable;
+      shown.command_alive = status.command_alive;
       shown.state_ms = shown.state == status.state ? ms_of(now - runner.since) : 0;
       if (!is_gone) machine.state = *shown.state;
     } else if (std::ranges::binary_search(waiting, id)) {

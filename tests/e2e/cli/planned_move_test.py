@@ -50,6 +50,28 @@ class PlannedMove(ServiceTest):
             self.assertEqual(cordon.wait(harness.LIMIT), 0)
             self.assertIn(f"is now running on {self.b.address}", cordon.stderr.read())
 
+    def test_service_that_comes_up_at_its_third_start_has_moved(self):
+        """The third start comes after 7 s, so it is not yet stable after the default 15 s."""
+        is_third = f"[ $(wc -l <{self.switch}) = 3 ]"
+        self.begin("--health", is_third, "--start-timeout", "80s", cmd=[
+            "sh", "-c", f"echo >>{self.switch}; {is_third} && exec sleep 1000; sleep 2; exit 1"])
+        code, _, err = self.hand_over()
+        self.assertEqual(code, 0, err)
+        self.assertIn(f"is now running on {self.b.address}", err)
+
+    def test_failing_service_shows_whether_its_command_is_alive(self):
+        self.run_at(self.a.port, "--health", f"test ! -e {self.switch}",
+                    cmd=["sh", "-c", f"[ ! -s {self.switch} ] || exit 1; "
+                         f"until [ -s {self.switch} ]; do sleep 0.1; done; exit 1"])
+        self.until_state("running")
+        self.assertNotIn("command_alive", self.entry())
+        self.switch.touch()
+        self.until_state("failing")
+        self.assertTrue(self.entry()["command_alive"])
+        self.switch.write_text("crash")
+        harness.until("the command is reported as dead", lambda: (
+            (it := self.entry()).get("state") == "failing" and "command_alive" not in it))
+
     def test_slow_stop_does_not_use_up_the_time_for_the_start(self):
         """The stop and the failing start together take longer than the default timeout."""
         self.run_at(self.a.port, "--stop-timeout", "30s",

@@ -76,6 +76,22 @@ TEST_F(PlannedMove, succeeds_if_the_service_stays_ends_returns_or_cannot_be_judg
   }
 }
 
+TEST_F(PlannedMove, might_recover_only_while_an_attempt_is_alive_after_a_failure) {
+  const auto might_recover = [this](const wire::ServiceStatus& status) {
+    glimpse(status);
+    return move.might_recover();
+  };
+  auto restarted = crashing();
+  restarted.command_alive = true;
+  EXPECT_FALSE(might_recover(on(2, State::starting)));
+  EXPECT_FALSE(might_recover(crashing()));
+  EXPECT_TRUE(might_recover(restarted));
+  EXPECT_FALSE(might_recover(crashing()));
+  EXPECT_TRUE(might_recover(on(3, State::starting)));
+  EXPECT_TRUE(might_recover(on(3, State::running, 999)));
+  EXPECT_FALSE(might_recover(on(1, State::running)));
+}
+
 TEST_F(PlannedMove, succeeds_if_the_service_is_disabled) {
   see(crashing());
   EXPECT_EQ(glimpse({.disabled = wire::DisabledStatus{}}), "settled");
