@@ -174,6 +174,15 @@ struct Expectation {
   NameList services;
   std::string machine;  ///< What to call the node in a command.
 };
+
+/// True if the machine could run the service, were it not cordoned.
+bool could_run(const wire::ServiceStatus& service, NodeId node) {
+  using enum names::ServiceState;
+  const auto runner = std::ranges::find(service.machines, node, &wire::MachineState::id);
+  return runner != service.machines.end() && !runner->unready && runner->state != failed &&
+         runner->state != stopped;
+}
+
 /// People run `cordon` again after an error, when the services have already left.
 Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId node) {
   target.timeout = std::min(target.timeout, goose_query_timeout);
@@ -187,7 +196,7 @@ Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId n
     if (!it.address.empty()) expected.machine = it.address;
   }
   std::erase_if(expected.services, [&](const wire::ServiceStatus& it) {
-    if (was_cordoned) return std::ranges::count(it.machines, node, &wire::MachineState::id) == 0;
+    if (was_cordoned) return !could_run(it, node);
     if (!it.goose || it.goose->id != node) return true;
     warn_if_unverified(values, it);
     return it.state != names::ServiceState::running;

@@ -20,11 +20,11 @@ class PlannedMove(ServiceTest):
         self.spare = self.run_at(self.b.port, *words, **options)
         self.until_machines("running", "waiting")
 
-    def make_c_the_goose(self):
+    def make_c_the_goose(self, active="running", spare="waiting"):
         """For a test that polls /names, which fails while a cordoned goose is handing over."""
         self.hand_over_to(self.c, self.a)
         self.until_one_goose([self.a, self.b, self.c])
-        self.until_machines("running", "waiting")
+        self.until_machines(active, spare)
 
     def hand_over(self, *words):
         return self.c.command("handover", "--name", self.name, *words)
@@ -123,6 +123,13 @@ class PlannedMove(ServiceTest):
         self.until_state("failing")
         for _ in range(2):  # The second time, the machine is already cordoned.
             self.assertEqual(self.c.command("cordon")[::2], (0, ""))
+
+    def test_repeated_cordon_ignores_a_failing_service_that_the_machine_is_not_ready_for(self):
+        self.run_at(self.b.port, cmd=["false"])
+        self.run_at(self.a.port, "--ready", "false")
+        self.make_c_the_goose("failing", "aside")
+        for _ in range(2):
+            self.assertEqual(self.a.command("cordon")[::2], (0, ""))
 
     def test_move_of_a_failing_service_warns_that_it_is_not_verified(self):
         self.run_at(self.a.port, "--health", f"test ! -e {self.switch}", "--health-retries", "100")
