@@ -4,6 +4,7 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/types.hpp"
 #include "cli/base/vocabulary.hpp"
@@ -40,10 +41,15 @@ using HandoverEvaluator = std::function<Expected<int>(const Expected<net::Client
                                       const wire::HandoverRequest& request,
                                       const HandoverEvaluator& judge);
 
+/// Lists the services before a planned move, and retries briefly, because the goose might be
+/// changing. If that fails, warns that the move is not verified, and returns an empty list.
+[[nodiscard]] std::vector<wire::ServiceStatus> list_before_move(const Values& values,
+                                                                TargetNode node);
+
 /// Waits for services that have left the machine `from` to run elsewhere. `before` has their status
-/// from before the move. With --timeout, the wait lasts until `end`. Otherwise the timeout of `node`
-/// starts again, and extra_wait_time() is added. Fails with exit code 1 if a service has failed
-/// (see MovedService). Does nothing with --no-verify.
+/// from before the move. With --timeout, the wait lasts until `end`. Otherwise the timeout of
+/// `node` starts again, and extra_wait_time() is added. Fails with exit code 1 if a service has
+/// failed (see MovedService). Does nothing with --no-verify.
 [[nodiscard]] Expected<void> verify_moves(const Values& values, TargetNode node, NodeId from,
                                           std::span<const wire::ServiceStatus> before,
                                           std::chrono::steady_clock::time_point end);

@@ -155,17 +155,14 @@ struct Held {
   std::string name;  ///< Empty: the leadership.
   std::string address;
 };
-std::vector<Held> held_by(TargetNode target, NodeId node) {
+std::vector<Held> held_by(TargetNode target, NodeId node, const NameList& services) {
   target.timeout = std::min(target.timeout, goose_query_timeout);
   std::vector<Held> held;
   const auto add = [&](const std::string& name, const std::optional<wire::GooseStatus>& holder) {
     if (holder && holder->id == node) held.push_back({name, address_or_id(*holder)});
   };
-  const auto own = fetch_status(target);
-  if (!own || !own->status.goose) return held;
-  add({}, own->status.goose);
-  for (const wire::ServiceStatus& it : fetch_services(target).value_or(NameList{}))
-    add(it.name, it.goose);
+  if (const auto own = fetch_status(target)) add({}, own->status.goose);
+  for (const wire::ServiceStatus& it : services) add(it.name, it.goose);
   return held;
 }
 
@@ -184,9 +181,10 @@ bool could_run(const wire::ServiceStatus& service, NodeId node) {
 }
 
 /// People run `cordon` again after an error, when the services have already left.
-Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId node) {
+Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId node,
+                               const NameList& services) {
   target.timeout = std::min(target.timeout, goose_query_timeout);
-  Expectation expected{fetch_services(target).value_or(NameList{}), wire::to_text(node)};
+  Expectation expected{services, wire::to_text(node)};
   if (expected.services.empty()) return expected;
   bool was_cordoned = false;
   const auto known = fetch_members(values, target);
@@ -400,8 +398,9 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   if (!by_operator) return std::unexpected(by_operator.error());
   const std::string body = wire::to_json(wire::CordonRequest{.node = wire::to_text(node)});
   const bool is_cordon = call.command.name == "cordon";
-  const std::vector<Held> held = is_cordon ? held_by(*target, node) : std::vector<Held>{};
-  const auto expected = is_cordon ? expected_elsewhere(call.values, *target, node) : Expectation{};
+  const NameList services = is_cordon ? list_before_move(call.values, *target) : NameList{};
+  const std::vector<Held> held = is_cordon ? held_by(*target, node, services) : std::vector<Held>{};
+  const Expectation expected = expected_elsewhere(call.values, *target, node, services);
   auto done = print_change_result(
       call, *by_operator,
       ask_until_cordoned(*by_operator, "/" + std::string{call.command.name}, body, end));

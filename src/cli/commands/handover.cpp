@@ -2,6 +2,7 @@
 #include <chrono>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "cli/base/terminal.hpp"
@@ -43,51 +44,41 @@ std::vector<wire::ServiceStatus> with_delay(const TargetNode& node, const std::s
   return names;
 }
 
-/// The status of the service `name`. None: it is not known to be running.
-std::optional<wire::ServiceStatus> if_running(const Values& values, TargetNode node,
-                                              const std::string& name) {
-  if (name.empty()) return std::nullopt;
-  node.timeout = std::min(node.timeout, goose_query_timeout);
-  for (const auto& it : fetch_services(node).value_or(std::vector<wire::ServiceStatus>{})) {
-    if (it.name != name) continue;
-    if (it.state == names::ServiceState::running) return it;
-    warn_if_unverified(values, it);
-  }
-  return std::nullopt;
-}
-
 /// Only warns and lets the move proceed, because the service's on-goose hook might bring the link
 /// up.
-void warn_if_link_is_down(TargetNode node, const std::string& name, const std::string& to) {
-  node.timeout = std::min(node.timeout, goose_query_timeout);
-  const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
-  const auto service = std::ranges::find(names, name, &wire::ServiceStatus::name);
-  if (service == names.end()) return;
+void warn_if_link_is_down(const wire::ServiceStatus& service, const std::string& to) {
   const auto target = std::ranges::find_if(
-      service->waiting, [&to](const auto& it) { return wire::to_text(it.id) == to; });
-  if (target == service->waiting.end() || !target->link_down) return;
+      service.waiting, [&to](const auto& it) { return wire::to_text(it.id) == to; });
+  if (target == service.waiting.end() || !target->link_down) return;
+  const std::string& name = service.name;
   print_error(
       "warning: the network interface that " + name + " needs for its virtual IP is down on " +
       address_or_id(*target) + "; unless the interface comes up within " +
       wire::format_duration(names::link_settle_time) + ", " + name + " will move to another spare");
 }
 
-/// Waits briefly if only a failing readiness check stands in the way. `to` is the ID of the
-/// requested machine, if any.
-void await_readiness(TargetNode node, const std::string& name,
-                     const std::optional<std::string>& to) {
+/// Returns the service's status before the move, after a brief wait if only a failing readiness
+/// check stands in the way. `to` is the ID of the requested machine, if any. None: the service is
+/// not listed.
+std::optional<wire::ServiceStatus> await_readiness(const Values& values, TargetNode node,
+                                                   const std::string& name,
+                                                   const std::optional<std::string>& to) {
   const Clock::time_point end = Clock::now() + std::min(readiness_wait, node.timeout / 2);
+  auto services = list_before_move(values, node);
   node.timeout = std::min(node.timeout, goose_query_timeout);
   const auto is_wanted = [&to](const auto& it) { return !to || wire::to_text(it.id) == *to; };
   // The goose can learn of a machine's new state just before that machine asks for the service.
   const auto might_become_spare = [&](const wire::MachineState& it) {
     return is_wanted(it) && (it.unready || it.state == names::ServiceState::waiting);
   };
-  for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
-    const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
-    const auto service = std::ranges::find(names, name, &wire::ServiceStatus::name);
-    if (service == names.end() || std::ranges::any_of(service->waiting, is_wanted)) return;
-    if (std::ranges::none_of(service->machines, might_become_spare)) return;
+  for (;;) {
+    const auto service = std::ranges::find(services, name, &wire::ServiceStatus::name);
+    if (service == services.end()) return std::nullopt;
+    if (std::ranges::any_of(service->waiting, is_wanted) ||
+        std::ranges::none_of(service->machines, might_become_spare) || Clock::now() >= end)
+      return *service;
+    std::this_thread::sleep_for(handover_poll_interval);
+    if (auto latest = fetch_services(node)) services = *std::move(latest);
   }
 }
 
@@ -183,6 +174,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
   if (const auto flaw = wire::validate(request)) return refuse(exit_code::usage, "--{}", *flaw);
   const auto node = target_node(call.values, call.command.timeout);
   if (!node) return std::unexpected(node.error());
+  const Clock::time_point end = Clock::now() + node->timeout;
   if (to) {
     const auto id = find_node(call.values, *node, to->text);
     if (!id) return std::unexpected(id.error());
@@ -195,14 +187,20 @@ Expected<int> run_handover(const ParsedCommand& call) {
     return print_change_result(call, *by_operator, response);
   };
   if (!before) return show(std::unexpected(before.error()));
-  if (*name) await_readiness(*by_operator, **name, request.to);
-  if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);
-  const auto running = if_running(call.values, *by_operator, name->value_or(""));
-  const Clock::time_point end = Clock::now() + node->timeout;
-  auto done = hand_over(call.values, *by_operator, before->status, request, show);
-  if (!done || !running || !running->goose) return done;
+  const auto service =
+      *name ? await_readiness(call.values, *by_operator, **name, request.to) : std::nullopt;
+  if (service && request.to) warn_if_link_is_down(*service, *request.to);
+  if (service) warn_if_unverified(call.values, *service);
+  TargetNode asked = *by_operator;
+  if (*name && call.values.has_flag(Opt::timeout)) {
+    const auto left = std::chrono::duration_cast<Duration>(end - Clock::now());
+    asked.timeout = std::max(left, node->timeout / 4);
+  }
+  auto done = hand_over(call.values, asked, before->status, request, show);
+  if (!done || !service || service->state != names::ServiceState::running || !service->goose)
+    return done;
   const auto verified =
-      verify_moves(call.values, *by_operator, running->goose->id, {&*running, 1}, end);
+      verify_moves(call.values, *by_operator, service->goose->id, {&*service, 1}, end);
   return verified ? done : std::unexpected(verified.error());
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "cli/base/terminal.hpp"
@@ -66,6 +67,27 @@ std::string follow_moves(const Values& values, std::vector<MovedService>& moves,
 }
 
 }  // namespace
+
+std::vector<wire::ServiceStatus> list_before_move(const Values& values, TargetNode node) {
+  node.timeout = std::min(node.timeout / 4, goose_query_timeout);
+  const Instant end = os::now() + node.timeout;
+  auto services = fetch_services(node);
+  // A release that predates services has nothing to verify.
+  if (!services && services.error().exit_code == exit_code::protocol) return {};
+  while (!services && end - os::now() >= 2 * move_poll_interval) {
+    node.timeout = end - os::now() - move_poll_interval;
+    std::this_thread::sleep_for(move_poll_interval);
+    services = fetch_services(node);
+  }
+  if (services) return *std::move(services);
+  if (!values.has_flag(Opt::quiet) && !values.has_flag(Opt::no_verify)) {
+    print_error(
+        "warning: cannot list the services, so this command does not check whether they start "
+        "elsewhere: " +
+        services.error().message);
+  }
+  return {};
+}
 
 void warn_if_unverified(const Values& values, const wire::ServiceStatus& before) {
   if (before.state != names::ServiceState::failing || before.waiting.empty()) return;

@@ -57,6 +57,55 @@ class Handover(unittest.TestCase):
                           "progress; run `duckduckgoose status", err)
 
 
+class Listing(unittest.TestCase):
+    """A move can be verified only if the services were listed before it."""
+
+    COMMANDS = ["cordon"], ["handover", "--name", "db"]
+    NO_GOOSE = 503, {"type": "no_goose", "title": "No goose", "status": 503,
+                     "detail": "There is no goose."}
+
+    def move(self, words, failures):
+        """Moves a service from port 1 to a machine where it fails, after which it returns. The
+        first listings have the responses in `failures`.
+        """
+        def answer(method, path, _):
+            has_moved = any(asked == "POST" for asked, _ in node.asked)
+            if method == "POST":
+                return {"in_force": True, "detail": "Done."}
+            if path.startswith("/jobs"):
+                return {"jobs": []}
+            if path.split("?")[0] != "/names":
+                return fake_node.status_of("db" if path.startswith("/names/") else "", 7, 1)
+            spare = {"id": f"{2:016x}", "state": "aside", "gave_up": has_moved}
+            service = {"name": "db", "goose": {"id": fake_node.STATUS["id"]}, "state": "running",
+                       "token": 7 + has_moved, "runners": 1, "waiting": [], "machines": [spare]}
+            return (not has_moved and next(failures, None)) or {"names": [service]}
+        node = fake_node.start(self, answer)
+        return harness.call(*words, "--node", node.address)
+
+    def test_move_is_verified_if_the_listing_succeeds_on_a_retry(self):
+        for words in self.COMMANDS:
+            with self.subTest(words[0]):
+                code, _, err = self.move(words, iter([self.NO_GOOSE]))
+                self.assertEqual(code, 1, err)
+                self.assertIn("db failed on", err)
+
+    def test_move_proceeds_with_a_warning_if_the_listing_keeps_failing(self):
+        for words in self.COMMANDS:
+            with self.subTest(words[0]):
+                _, out, err = self.move(words, itertools.repeat(self.NO_GOOSE))
+                self.assertIn("Done.", out)
+                self.assertRegex(err, "warning: cannot list the services.*There is no goose")
+                self.assertNotIn("db failed on", err)
+
+    def test_listing_causes_no_warning_if_it_does_not_matter(self):
+        too_old = 404, {"type": "not_found", "title": "Not found", "status": 404, "detail": ""}
+        for words, failure in (["--no-verify"], self.NO_GOOSE), ([], too_old):
+            with self.subTest(words):
+                done = self.move(["handover", "--name", "db", *words], itertools.repeat(failure))
+                self.assertEqual(done, (0, "Done.\n", ""))
+
+
 class Unfinished(unittest.TestCase):
     def change(self, *words, answers=True):
         """Runs a command against a node that takes longer than the command's timeout."""
