@@ -27,7 +27,7 @@ class FailedStart {
   names::ServiceState state_ = names::ServiceState::waiting;  ///< The state in the last report.
   Instant state_since_;
   Instant failover_until_;  ///< The end of the last known demotion, which identifies its failure.
-  std::string cause_;       ///< Why the start failed. Empty: there is no failure to remember.
+  std::string failure_;     ///< When and why the start failed. Empty: there is nothing to remember.
 };
 
 }  // namespace duckduckgoose::runner

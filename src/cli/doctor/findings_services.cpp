@@ -304,8 +304,14 @@ void note_services(const ProbedNodes& members, Findings& found) {
       const bool is_spare = runner->state == names::ServiceState::waiting ||
                             (runner->unready && has_spare && wire::expects_spare(*runner));
       if (is_spare && !runner->why.empty() && !is_ill) {
-        found.add("settings", node->address,
-                  fmt::format("reports for service {}: {}", name, runner->why), {});
+        std::string text = fmt::format("reports for service {}: {}", name, runner->why);
+        // A runner that is ready has a reason only after a failure.
+        if (!runner->unready) {
+          text +=
+              fmt::format("; to test this spare, run `duckduckgoose handover --name {} --to {}`",
+                          name, node->address);
+        }
+        found.add("settings", node->address, text, {});
       }
       const bool is_fault = wire::shared_fingerprints(*runner) != wire::shared_fingerprints(*usual);
       // A program that uses the library reports only its kind.

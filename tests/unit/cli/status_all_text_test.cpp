@@ -62,6 +62,21 @@ TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum
       << "expected node a's view to be ignored, because a has no quorum";
 }
 
+TEST(StatusAllText, says_how_to_test_a_spare_on_which_the_service_has_failed) {
+  ProbeResults results = test::three_nodes();
+  const wire::RunnerStatus spare{
+      .name = "mail", .state = names::ServiceState::waiting, .job = {"kind=command"}};
+  results.nodes[0].diagnostics.runners = results.nodes[2].diagnostics.runners = {spare};
+  wire::RunnerStatus& failed = results.nodes[2].diagnostics.runners[0];
+  failed.why = "it failed";
+  EXPECT_EQ(collect_notes(results).at(0).what,
+            "c:4001 reports for service mail: it failed; to test this spare, run `duckduckgoose "
+            "handover --name mail --to c:4001`");
+  failed.state = names::ServiceState::aside;
+  failed.unready = true;
+  EXPECT_EQ(collect_notes(results).at(0).what, "c:4001 reports for service mail: it failed");
+}
+
 TEST(StatusAllText, lists_failed_jobs_before_doubtful_successes) {
   ProbeResults results = test::three_nodes();
   results.jobs = std::vector<wire::JobStatus>{

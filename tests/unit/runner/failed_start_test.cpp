@@ -42,7 +42,15 @@ TEST_F(FailedSpare, is_remembered_until_the_service_has_run_there) {
 TEST_F(FailedSpare, is_remembered_if_the_command_lives_but_never_becomes_healthy) {
   fail_to_start("check");
   run_turn(8, 12s);
-  EXPECT_THAT(it.report.why, ::testing::HasSubstr("could not start because its health check"));
+  EXPECT_THAT(it.report.why, ::testing::HasSubstr("UTC because its health check"));
+}
+
+TEST_F(FailedSpare, keeps_saying_when_the_start_failed) {
+  fail_to_start("command");
+  const std::string note = it.report.why;
+  EXPECT_THAT(note, ::testing::ContainsRegex("could not start at 20..-..-.. ..:..:.. UTC because"));
+  it.run_for(2min);
+  EXPECT_EQ(it.report.why, note);
 }
 
 TEST_F(FailedSpare, is_forgotten_if_the_service_ran_stably_before_it_failed) {
