@@ -445,6 +445,8 @@ std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   const rules::Evidence evidence{
       .results = results, .members = responding_members(results), .goose = find_goose(results)};
   rules::Findings found;
+  // Only the first few notes are printed, so a failure must come before mere risks.
+  rules::note_job_problems(results, found);
   rules::note_slow_observers(evidence, found);
   rules::note_lapses(evidence, found);
   for (const ProbedNode* const member : evidence.members) {
@@ -455,7 +457,7 @@ std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   }
   rules::note_services(evidence.members, found);
   rules::note_disabled_services(results, found);
-  rules::note_jobs(results, found);
+  rules::note_job_doubts(results, found);
   rules::note_lost_addresses(evidence.members, found);
   rules::note_untested_pairs(results, found);
   return std::move(found).all();

@@ -124,8 +124,10 @@ void note_services(const ProbedNodes& members, Findings& found);
 void note_lapses(const Evidence& evidence, Findings& found);
 /// Adds a note for each disabled service.
 void note_disabled_services(const ProbeResults& results, Findings& found);
-/// Adds a note for each job whose latest run failed or was missed.
-void note_jobs(const ProbeResults& results, Findings& found);
+/// Adds a note for each job whose latest run failed, and then for each whose run was missed.
+void note_job_problems(const ProbeResults& results, Findings& found);
+/// Adds a note for each job whose latest run might be incomplete.
+void note_job_doubts(const ProbeResults& results, Findings& found);
 /// Finds machines that cannot run a service because its health check is failing there.
 void find_unhealthy_services(const Evidence& it, Findings& found);
 /// Finds services that no other machine could take over.

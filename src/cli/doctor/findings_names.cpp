@@ -139,16 +139,22 @@ void note_disabled_services(const ProbeResults& results, Findings& found) {
   }
 }
 
-void note_jobs(const ProbeResults& results, Findings& found) {
+void note_job_problems(const ProbeResults& results, Findings& found) {
   const auto goose = find_goose(results);
   if (!goose || !results.jobs) return;
-  for (const wire::JobStatus& it : *results.jobs) {
-    const std::string trouble = describe_job_problem(it);
-    if (trouble.empty()) continue;
-    found.add(it.state == jobs::RunState::failed ? "job_failed" : "job_missed", goose->name,
-              "reports that " + trouble, {});
+  for (const bool has_failed : {true, false}) {
+    for (const wire::JobStatus& it : *results.jobs) {
+      const std::string trouble = describe_job_problem(it);
+      if (trouble.empty() || (it.state == jobs::RunState::failed) != has_failed) continue;
+      found.add(has_failed ? "job_failed" : "job_missed", goose->name, "reports that " + trouble,
+                {});
+    }
   }
-  // Doubts are often harmless, and must not push a failure out of a shortened list.
+}
+
+void note_job_doubts(const ProbeResults& results, Findings& found) {
+  const auto goose = find_goose(results);
+  if (!goose || !results.jobs) return;
   for (const wire::JobStatus& it : *results.jobs) {
     for (const std::string& doubt : describe_job_doubts(it))
       found.add("job_in_doubt", goose->name, "reports that " + doubt, {});

@@ -77,14 +77,16 @@ TEST(StatusAllText, says_how_to_test_a_spare_on_which_the_service_has_failed) {
   EXPECT_EQ(collect_notes(results).at(0).what, "c:4001 reports for service mail: it failed");
 }
 
-TEST(StatusAllText, lists_failed_jobs_before_doubtful_successes) {
+TEST(StatusAllText, lists_failed_and_missed_jobs_before_other_notes) {
   ProbeResults results = test::three_nodes();
+  results.nodes[0].diagnostics.notes = {{.what = "a risk"}};
   results.jobs = std::vector<wire::JobStatus>{
       {.name = "archive", .exit_code = 0, .killed = "gpg-agent"},
+      {.name = "audit", .state = jobs::RunState::interrupted},
       {.name = "backup", .state = jobs::RunState::failed, .exit_code = 1}};
-  const auto notes = collect_notes(results);
-  EXPECT_EQ(notes.at(0).code, "job_failed");
-  EXPECT_EQ(notes.at(1).code, "job_in_doubt");
+  std::vector<std::string> codes;
+  for (const wire::Finding& it : collect_notes(results)) codes.push_back(it.code);
+  EXPECT_THAT(codes, testing::ElementsAre("job_failed", "job_missed", "settings", "job_in_doubt"));
 }
 
 TEST(StatusAllText, summarises_goose_changes_in_the_last_24_hours) {
