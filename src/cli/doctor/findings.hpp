@@ -87,6 +87,8 @@ struct Evidence {
 /// False for a witness or an observer, which is never the goose.
 [[nodiscard]] bool may_lead(const wire::Status& status);
 [[nodiscard]] bool is_cordoned(const wire::Status& status);
+/// True if a write has been pending for so long that the node cannot be expected to vote.
+[[nodiscard]] bool has_hung_disk(const ProbedNode& node);
 
 /// Finds nodes whose shared secret differs from the others'.
 void find_secret_mismatches(const Evidence& it, Findings& found);

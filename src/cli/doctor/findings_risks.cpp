@@ -99,7 +99,6 @@ void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& fou
 void find_slow(const Evidence& it, Findings& found) {
   constexpr std::uint64_t saves_part = 4;
   constexpr std::uint64_t timers_part = 10;
-  constexpr std::uint64_t hung_write_ms = 60'000;
   for (const ProbedNode* const member : it.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
     const wire::Diagnostics& figures = member->diagnostics;
@@ -108,11 +107,11 @@ void find_slow(const Evidence& it, Findings& found) {
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
     const bool is_next = it.goose && may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
-    if (const auto pending = figures.pending_write_ms.value_or(0); pending >= hung_write_ms) {
+    if (has_hung_disk(*member)) {
       found.add("slow_disk", member->address,
                 "has a disk that is not responding, so it cannot take part in an election: a write "
                 "has been pending for " +
-                    duration_text(pending),
+                    duration_text(*figures.pending_write_ms),
                 {"journalctl -k -n 30", true});
     } else if (saves.slow > 1 && saves.slow * saves_part >= saves.all) {
       found.add("slow_disk", member->address,
@@ -287,6 +286,11 @@ void find_wiped_voters(const Evidence& it, Findings& found) {
 }
 
 }  // namespace
+
+bool has_hung_disk(const ProbedNode& node) {
+  constexpr std::uint64_t hung_write_ms = 60'000;
+  return node.diagnostics.pending_write_ms >= hung_write_ms;
+}
 
 Duration advised_promise(const Evidence& it) {
   Duration advised = promise_for_short_lease(it).value_or(Duration{0});

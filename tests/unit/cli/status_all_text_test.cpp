@@ -62,6 +62,19 @@ TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum
       << "expected node a's view to be ignored, because a has no quorum";
 }
 
+TEST(StatusAllText, does_not_rely_on_a_voter_whose_disk_hangs) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].diagnostics.pending_write_ms = 59'999;
+  EXPECT_THAT(lines_for(results)[2], HasSubstr("survives 1 failure"));
+  results.nodes[2].diagnostics.pending_write_ms = 60'000;
+  EXPECT_THAT(lines_for(results)[2], StartsWith("3 of 3 voters, cannot survive a failure"));
+  results.nodes[1].status->members[2].voter = false;
+  EXPECT_THAT(lines_for(results)[2], HasSubstr("survives 1 failure"));
+  results.nodes[0].diagnostics.pending_write_ms = 60'000;
+  results.nodes[1].diagnostics.pending_write_ms = 60'000;
+  EXPECT_THAT(lines_for(results)[2], HasSubstr("cannot survive a failure"));
+}
+
 TEST(StatusAllText, says_how_to_test_a_spare_on_which_the_service_has_failed) {
   ProbeResults results = test::three_nodes();
   const wire::RunnerStatus spare{
