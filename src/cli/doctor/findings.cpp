@@ -308,14 +308,14 @@ Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_al
   const auto hears_it = [&](const ProbedNode* member) { return hears(member, node.id); };
   const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
   if (place && node.error_kind == QueryError::unresolved) {
-    // The name of a pod, or of a machine that uses DHCP, might exist only while it is running.
-    std::string exception;
-    if (!hears_here(it, node.id)) {
-      exception =
-          fmt::format(", unless the node's machine {}is behind NAT and blocked by a firewall",
-                      is_heard ? "" : "is down, or ");
-    }
-    return {fmt::format("{}; on this machine, check {}the name server and /etc/hosts{}", node.error,
+    // The name of a container, or of a machine that uses DHCP, might exist only while it runs.
+    const std::string what =
+        is_heard ? node.error + ";" : "is down, or " + node.error + "; if it is running,";
+    const char* const exception =
+        hears_here(it, node.id)
+            ? ""
+            : ", unless the node's machine is behind NAT and blocked by a firewall";
+    return {fmt::format("{} check {}the name server and /etc/hosts on this machine{}", what,
                         is_alone ? "the network, " : "", exception),
             {(os::is_static_binary() ? "getent -s 'files dns' hosts " : "getent hosts ") +
              place->host}};

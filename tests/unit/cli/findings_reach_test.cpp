@@ -75,12 +75,13 @@ TEST(Reach, local_firewall_is_suspected_if_no_node_accepts_new_connections) {
 
 TEST(Reach, name_resolution_failure_mentions_a_firewall_only_if_the_node_is_not_connected) {
   ProbeResults results = asked_on_a(QueryError::unresolved, "cannot be resolved");
-  EXPECT_THAT(told(results), ElementsAre("c:4001 cannot be resolved; on this machine, check the "
-                                         "name server and /etc/hosts $ getent hosts c"));
+  EXPECT_THAT(told(results), ElementsAre("c:4001 cannot be resolved; check the name server and "
+                                         "/etc/hosts on this machine $ getent hosts c"));
   results.nodes[0].status->members[2].connected = false;
   EXPECT_THAT(told(results), ElementsAre(testing::HasSubstr("machine is behind NAT and blocked")));
   results.nodes[1].status->members[2].connected = false;
-  EXPECT_THAT(told(results), ElementsAre(testing::HasSubstr("unless the node's machine is down")));
+  EXPECT_THAT(told(results),
+              ElementsAre(testing::StartsWith("c:4001 is down, or cannot be resolved")));
   test::silence(results.nodes[1], QueryError::unresolved, "cannot be resolved");
   results.nodes[0].status->members[1].connected = false;
   EXPECT_THAT(told(results), testing::Each(testing::HasSubstr("the network, the name server")));
