@@ -215,14 +215,14 @@ std::string Containment::orphan_names(const std::vector<pid_t>& known) const {
 
 /// `su -` erases both of our marks, and pam_systemd moves its processes out of our control group.
 /// Only their ancestry identifies them, and that is lost when the chooser dies.
-void Containment::track_processes() const {
+void Containment::track_processes(bool searches_threads) const {
   if (level_ == ContainLevel::pidns) return;
   shared_->is_tracking = true;
   if (!shared_->has_started) return;
   shared_->tracked.remove_dead();
   auto roots = other_children(chooser_, {getpid(), shared_->untracked});
   // If the chooser has died, its PID might already belong to another process.
-  if (living_chooser() != 0) shared_->tracked.add_trees(std::move(roots));
+  if (living_chooser() != 0) shared_->tracked.add_trees(std::move(roots), searches_threads);
 }
 
 /// Clears the stored PID, because the kernel can reuse the PID.

@@ -113,7 +113,8 @@ class Containment {
 
   /// Remembers the programs' current processes, so that kill() finds them after the chooser's death
   /// even if belongs_to_run() does not recognise them. A child of the chooser calls this regularly.
-  void track_processes() const;
+  /// For `searches_threads`, see ProcessSet::add_trees().
+  void track_processes(bool searches_threads) const;
   /// Exempts one child of the chooser from track_processes(). Call it before the first start().
   void never_track(pid_t child) const { shared_->untracked = child; }
 

@@ -89,8 +89,10 @@ bool has_inherited(const std::string& entry) {
                              [&entry](pid_t it) { return has_in_environment(it, entry); });
 }
 
-void ProcessSet::add_trees(std::vector<pid_t> roots) {
-  for (const pid_t it : with_descendants(std::move(roots), {.processes = entries_.size()})) add(it);
+void ProcessSet::add_trees(std::vector<pid_t> roots, bool searches_threads) {
+  WalkLimits limits{.processes = entries_.size()};
+  if (!searches_threads) limits.other_threads = 0;
+  for (const pid_t it : with_descendants(std::move(roots), limits)) add(it);
 }
 
 void ProcessSet::add_children(pid_t parent) {

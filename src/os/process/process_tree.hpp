@@ -38,8 +38,9 @@ struct WalkLimits {
 /// memory. A full set ignores further processes.
 class ProcessSet {
  public:
-  /// Adds `roots` and their descendants.
-  void add_trees(std::vector<pid_t> roots);
+  /// Adds `roots` and their descendants. Without `searches_threads`, this follows only the children
+  /// of main threads.
+  void add_trees(std::vector<pid_t> roots, bool searches_threads);
   /// Adds the children of all of the process's threads.
   void add_children(pid_t parent);
   void remove_dead();

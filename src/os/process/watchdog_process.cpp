@@ -24,6 +24,9 @@ static_assert(std::atomic<Instant>::is_always_lock_free);
 constexpr Duration sweep_timeout = std::chrono::seconds{1};
 /// How often the watchdog looks for new processes.
 constexpr Duration track_interval = milliseconds{100};
+/// Only one in this many scans also searches the threads other than the main one. With hundreds of
+/// threads, doing so every time would use 3% of a core.
+constexpr int scans_per_thread_search = 10;
 
 /// Closes the inherited descriptors. Otherwise a reader of the parent's output would not see EOF
 /// until this process exits too.
@@ -37,8 +40,10 @@ void close_all() {
 [[noreturn]] void run_watchdog(const Containment& containment,
                                const std::atomic<Instant>& deadline) {
   const Descriptor parent = open_process(containment.living_chooser());
+  int scan = 0;
   while (containment.living_chooser() != 0 && now() < deadline.load()) {
-    containment.track_processes();
+    containment.track_processes(scan == 0);
+    scan = (scan + 1) % scans_per_thread_search;
     const Duration left =
         std::clamp<Duration>(deadline.load() - now(), Duration{0}, track_interval);
     // poll(2)'s clock can run up to 8% slow (docs/decisions.md, "One clock").

@@ -18,6 +18,13 @@ from tests.support.runner_fixture import Runner
 
 # This erases our marks as `su -` does. `--contain sweep` stands in for leaving the control group.
 UNMARKED_WORK = "env -i setsid bash -c 'ulimit -Sx hard; echo $$ >pid; exec sleep 1000'"
+# Its arguments are a number of threads, and a command that the last of them runs.
+WITH_THREADS = """
+import subprocess, sys, threading
+for _ in range(1, int(sys.argv[1])):
+    threading.Thread(target=threading.Event().wait).start()
+threading.Thread(target=subprocess.run, args=[sys.argv[2:]]).start()
+"""
 # The keeper would undo a SIGSTOP. If the system forbids ptrace, the process just keeps running.
 STALL_UNTIL_CTRL_C = """
 import ctypes, signal, sys
@@ -33,18 +40,23 @@ DELAY_REAPING = ("import ctypes, sys; PTRACE_SEIZE = 0x4206; "
                  'open("done", "w"); sys.stdin.read()')
 
 
-def await_scans(job: Runner) -> int:
+def proc_field(pid: int, file: str, key: str) -> int:
+    words = pathlib.Path(f"/proc/{pid}/{file}").read_text().split()
+    return int(words[words.index(f"{key}:") + 1])
+
+
+def sleeps_of(pid: int) -> int:
+    return proc_field(pid, "status", "voluntary_ctxt_switches")
+
+
+def await_scans(job: Runner, count: int = 10) -> int:
     """Waits until the job's watchdog has scanned for new processes, and returns its PID."""
     watchdog = harness.until("the job's watchdog process (ddg-standby) has started",
                              lambda: processes.child_named(job.process.pid, "ddg-standby"))
-
-    def sleeps() -> int:
-        status = pathlib.Path(f"/proc/{watchdog}/status").read_text().split()
-        return int(status[status.index("voluntary_ctxt_switches:") + 1])
-
     # It sleeps after each scan, and occasionally on a lock in the kernel.
-    enough = sleeps() + 10
-    harness.until("the job's watchdog has slept 10 more times", lambda: sleeps() >= enough)
+    enough = sleeps_of(watchdog) + count
+    harness.until(f"the job's watchdog has slept {count} more times",
+                  lambda: sleeps_of(watchdog) >= enough)
     return watchdog
 
 
@@ -215,6 +227,28 @@ class Success(ServiceJobTest):
         await_scans(job)
         job.kill()
         harness.until("the job's detached process is dead", lambda: not processes.alive(worker))
+
+    def test_unmarked_work_of_a_thread_dies_with_the_keeper_and_the_runner(self) -> None:
+        """The kernel kills the job's main process with the keeper, which orphans the work."""
+        job = self.invoke(self.a, f"exec {sys.executable} -c '{WITH_THREADS}' 1 {UNMARKED_WORK}",
+                          options="--contain sweep")
+        worker = self.noted_pid()
+        self.addCleanup(processes.kill, worker)
+        watchdog, parent = await_scans(job, 30), proc_field(worker, "status", "PPid")
+        self.suspend(watchdog)
+        job.kill()
+        harness.until("the job's main process is dead", lambda: not processes.alive(parent))
+        processes.send(watchdog, signal.SIGCONT)
+        harness.until("the job's detached process is dead", lambda: not processes.alive(worker))
+
+    def test_watchdog_does_not_search_every_thread_in_every_scan(self) -> None:
+        threads = 200
+        job = self.invoke(self.a, f"exec {sys.executable} -c '{WITH_THREADS}' {threads} "
+                          "sh -c 'echo $$ >pid; exec sleep 1000'", options="--contain sweep")
+        self.noted_pid()
+        watchdog = await_scans(job, 30)
+        reads = proc_field(watchdog, "io", "syscr")
+        self.assertLess(reads / sleeps_of(watchdog), threads / 2)
 
     def suspend(self, pid: int) -> None:
         self.addCleanup(processes.send, pid, signal.SIGCONT)

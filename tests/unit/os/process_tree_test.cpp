@@ -116,6 +116,16 @@ TEST_F(Descendants, of_other_threads_are_not_named_because_that_would_delay_a_fa
   EXPECT_EQ(process_names({start_family().parent}), "parent");
 }
 
+TEST_F(Descendants, of_other_threads_are_tracked_only_on_request) {
+  const Family family = start_family();
+  ProcessSet tracked;
+  tracked.add_trees({family.parent}, false);
+  EXPECT_TRUE(tracked.contains(family.parent));
+  EXPECT_FALSE(tracked.contains(family.child));
+  tracked.add_trees({family.parent}, true);
+  EXPECT_TRUE(tracked.contains(family.child));
+}
+
 TEST_F(Descendants, of_other_threads_are_killed_with_their_program) {
   const Family family = start_family();
   ASSERT_GT(family.parent, 0);
