@@ -55,12 +55,13 @@ class RequestLoop {
     auto containment = Containment::choose(ContainLevel::sweep, side_.run_id);
     if (!containment) return report(std::to_string(exit_code::not_executable), containment.error());
     containment_ = &*containment;
-    // `systemctl kill` signals every process of the unit, but the helper should exit only when its
-    // parent does. Block the signals only after choose(), because programs start with the signal
-    // mask that choose() saved.
+    // `systemctl kill` and some platforms signal every process, but the parent needs the helper
+    // until it has stopped, for example to renew a lease. Block the signals only after choose(),
+    // because programs start with the signal mask that choose() saved.
     sigset_t blocked;
     sigemptyset(&blocked);
     for (const int it : reopen_signals) sigaddset(&blocked, it);
+    for (const int it : {SIGINT, SIGTERM}) sigaddset(&blocked, it);
     pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
     if (!side_.on_report) {
       output_.capture(STDOUT_FILENO);

@@ -4,9 +4,10 @@ whatever happens to the runners or the store.
 
 import pathlib
 import signal
+import sys
 import time
 
-from tests.support import fake_store, harness
+from tests.support import fake_store, harness, processes
 from tests.support.processes import alive, kill
 from tests.support.run_fixture import NO_OTHER, RunTest, Starts
 from tests.support.runner_fixture import Runner
@@ -135,6 +136,30 @@ class ElectorTest(RunTest):
         self.assertEqual(len([it for it in self.lines() if it.startswith("start ")]), 1)
         self.store.is_away = False
         self.started(2)
+
+    def test_lease_is_still_renewed_after_a_stop_signal_to_the_helpers(self):
+        runner = self.run_one(10)
+        self.started()
+        helpers = [it for it in processes.descendants(runner.process.pid)
+                   if processes.words_of(f"/proc/{it}/cmdline")[:1] == ["ddg-elector"]]
+        self.assertEqual(len(helpers), 2)
+        for number in signal.SIGTERM, signal.SIGINT:
+            for helper in helpers:
+                processes.send(helper, number)
+        for _ in range(2):  # The first write might have been under way already.
+            harness.until("the lease has been renewed",
+                          lambda before=self.store.record: self.store.record != before)
+        self.assertTrue(all(map(alive, helpers)))
+        self.assertEqual(runner.stop(), 0, runner.words())
+        harness.until("the helpers have exited", lambda: not any(map(alive, helpers)))
+
+    def test_store_script_starts_without_blocked_signals(self):
+        script = pathlib.Path(self.folder, "mask.sh")
+        script.write_text(f"#!{sys.executable}\nimport signal, sys\n"
+                          "sys.exit(f'blocked: {signal.pthread_sigmask(signal.SIG_BLOCK, [])}')\n")
+        script.chmod(0o755)
+        _, _, err = harness.call("status", "--elector", f"script:{script}", "--name", "mail")
+        self.assertIn("blocked: set()", err)
 
     def test_database_url_is_refused_without_showing_its_password(self):
         url = "postgres://app:open$esame@db:5432/app"
