@@ -75,7 +75,19 @@ std::uint32_t overflow_id(const char* path) {
   return file >> id ? id : nobody_id;
 }
 
-std::uint32_t unknown_user() { return overflow_id("/proc/sys/kernel/overflowuid"); }
+/// True outside a user namespace, and in one that maps every ID. Source: user_namespaces(7).
+bool maps_all_users() {
+  std::ifstream map{"/proc/self/uid_map"};
+  std::uint64_t mapped = 0;
+  for (std::uint64_t inside = 0, outside = 0, count = 0; map >> inside >> outside >> count;)
+    mapped += count;
+  return mapped == UINT32_MAX;
+}
+
+/// True if the ID might stand for any user that is not mapped into this user namespace.
+bool is_unknown_user(std::uint32_t id) {
+  return id == overflow_id("/proc/sys/kernel/overflowuid") && !maps_all_users();
+}
 
 }  // namespace
 
@@ -161,7 +173,7 @@ bool LocalConnection::send(std::string_view line) {
 std::optional<std::uint32_t> LocalConnection::peer_uid() const {
   const auto peer =
       impl_->descriptor.is_open() ? peer_of(impl_->descriptor.native_handle()) : std::nullopt;
-  return peer && peer->uid != unknown_user() ? std::optional{peer->uid} : std::nullopt;
+  return peer && !is_unknown_user(peer->uid) ? std::optional{peer->uid} : std::nullopt;
 }
 
 bool LocalConnection::peer_has_group(std::uint32_t group) const {
@@ -279,7 +291,7 @@ LocalServer::~LocalServer() {
 
 std::optional<std::uint32_t> owner_of(const std::string& path) {
   struct stat its{};
-  if (stat(path.c_str(), &its) != 0 || its.st_uid == unknown_user()) return std::nullopt;
+  if (stat(path.c_str(), &its) != 0 || is_unknown_user(its.st_uid)) return std::nullopt;
   return its.st_uid;
 }
 
