@@ -231,8 +231,9 @@ const std::vector<Command> everyday_table{
          "this.\n\n"
          "The exit code is 1 if a service fails on its new machine, or if it cannot move, for "
          "example because its spare is not ready or a member is unreachable. The node then stays "
-         "cordoned. The exit code is 75 if a service has not stopped within --timeout, but 0 if it "
-         "is still starting by then.",
+         "cordoned. The exit code is 75 if a service has not stopped in time, but 0 if it is still "
+         "starting when the time is up. By default, the stop and the start each get 15 s, plus any "
+         "takeover delay. An explicit --timeout limits the whole command.",
      .options = concat_options({std::array{Opt::no_verify}, client_options}),
      .examples = {{"duckduckgoose cordon", "Cordon the local node"},
                   {"duckduckgoose cordon b", "Cordon the node on host b, from any machine"}},
