@@ -6,7 +6,11 @@ x-node: &node
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 10s
-  environment: {DUCK_JOIN: "a:4001,b:4001,c:4001", DUCK_EXPECT: "3"}
+  environment:
+    DUCK_JOIN: a:4001,b:4001,c:4001
+    DUCK_EXPECT: "3"
+    DUCK_LOG_LEVEL: warn  # Keeps the mail easy to see. The default, info, also logs each election.
+    DUCK_LOG_FORMAT: terminal
   depends_on: {secret: {condition: service_completed_successfully}}
 
 # The library finds its node's socket in the node's volume, and must run as the node's user.
@@ -40,7 +44,7 @@ services:
     image: duckduckgoose-example-application
     pull_policy: never
     user: "65532"
-    command: [sh, -c, "test -e /data/secret || /data/duckduckgoose secret /data/secret >/dev/null"]
+    entrypoint: [sh, -c, "test -e /data/secret || /data/duckduckgoose secret /data/secret >/dev/null"]
     volumes: ["setup:/data"]
     depends_on: {binary: {condition: service_completed_successfully}}
 

@@ -23,3 +23,4 @@ with duckduckgoose.join("mail", takeover_delay=5) as election:
     for turn in election:
         while turn.goes_on() and not stopping:
             send_one_mail(turn.token)
+            turn.sleep(1)
