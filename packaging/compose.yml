@@ -1,59 +1,70 @@
-# Three replicas of an application serve, and one of them is the leader. The application asks for holds over HTTP; see
-# docs/containers.md. The services a, b and c are the nodes, and each has a runner and a replica in its network.
-# Fill in the value marked REPLACE, check the port and path of your application, then run as root:
+# Three replicas of an application serve, and one of them is the leader. The application asks for holds over HTTP.
+# Each container runs a node, a runner and one replica. Your image needs `sh`, the duckduckgoose binary and a /data that
+# its user owns; see docs/containers.md. Fill in the two values marked REPLACE, check the port and path of your
+# application, then run as root:
 #
-#   mkdir secret
+#   mkdir -m 755 secret
 #   docker run --rm --user 0 --volume "$PWD/secret:/new:z" duckduckgoose secret /new/secret
-#   chown 65532 secret/secret
+#   chown "$(docker compose run --rm -T --entrypoint id a -u)" secret/secret
 #   docker compose up --detach
 
-x-node: &node
-  image: duckduckgoose
-  restart: always
-  stop_grace_period: 10s
-  environment: {DUCK_JOIN: "a:4001,b:4001,c:4001", DUCK_EXPECT: "3"}
-
-# Asks for the service `mail`. The leader hands over if --health fails, and a replica can become the leader only while
-# --ready passes.
-x-runner: &runner
-  image: duckduckgoose
-  restart: always
-  stop_grace_period: 10s
-  healthcheck: {disable: true}  # The image's check is for a node.
-
-x-application: &application
+x-replica: &replica
   image: "REPLACE: your image"
+  # The script below replaces the image's ENTRYPOINT, so begin the command with that entry point, if there is one.
+  command: "REPLACE: your command"
+  environment: &environment
+    DUCK_JOIN: a:4001,b:4001,c:4001
+    DUCK_EXPECT: "3"
+    DUCK_DATA: /data
   restart: always
-  stop_grace_period: 30s  # Must cover your longest call (WORK_MS) or whole batch, and the rest of the shutdown.
+  init: true
+  stop_signal: SIGTERM  # The script would not forward an image's own STOPSIGNAL.
+  stop_grace_period: 30s  # Must cover your longest call (WORK_MS) or whole batch, the rest of the shutdown, and 5 s.
+  entrypoint:  # Compose turns each $$ into one dollar sign.
+    - sh
+    - -c
+    - |
+      start_node() { duckduckgoose & node=$$!; }
+      # The runner asks for the service `mail`. The leader hands over if --health fails, and a replica can become the
+      # leader only while --ready passes.
+      start_runner() {
+        url=http://127.0.0.1:8080/healthz
+        duckduckgoose run --name=mail --health=$$url --ready=$$url --health-interval=1s & runner=$$!
+      }
+      is_running() { kill -0 $$1 2>/dev/null; }
+      stop() { kill $$1 2>/dev/null; wait $$1; }
+      # A node or runner that has exited is restarted, so that the application keeps serving. A configuration error,
+      # such as an unreadable secret or a missing binary, stops the container instead.
+      needs_restart() {
+        is_running $$1 && return 1
+        wait $$1; code=$$?
+        case $$code in 2 | 74 | 77 | 78 | 126 | 127) error=$$code stopping=yes; return 1 ;; esac
+      }
 
+      error= stopping=
+      trap stopping=yes TERM INT
+      start_node; start_runner
+      "$$@" & application=$$!
+      # sh cannot wait for the first of several processes, so poll. A node must be back before the lease expires.
+      while sleep 0.25; [ -z "$$stopping" ] && is_running $$application; do
+        needs_restart $$node && start_node
+        needs_restart $$runner && start_runner
+      done
+
+      # The application needs the runner and the node to finish its batch, and the runner needs the node to hand over.
+      trap '' TERM INT
+      stop $$application; code=$$?
+      stop $$runner
+      sleep 1  # The node can hand over only after the last hold has expired. Otherwise, the lease must expire.
+      stop $$node
+      exit $${error:-$$code}
+    - sh
+
+# Three named services instead of `replicas: 3`, because each node needs a stable name and its own volume.
 services:
-  # Three named services instead of `replicas: 3`, because each node needs a stable name and its own volume.
-  # `hostname` puts that name in /etc/hosts, so that the runner's checks do not depend on DNS.
-  a: {<<: *node, hostname: a, ports: ["8081:8080"], volumes: ["data-a:/data", "./secret:/etc/duckduckgoose:ro,z"]}
-  b: {<<: *node, hostname: b, ports: ["8082:8080"], volumes: ["data-b:/data", "./secret:/etc/duckduckgoose:ro,z"]}
-  c: {<<: *node, hostname: c, ports: ["8083:8080"], volumes: ["data-c:/data", "./secret:/etc/duckduckgoose:ro,z"]}
-
-  # A runner finds its node's socket in the node's volume. Keep the node's name in both checks: a restarted node gets a
-  # new network, and 127.0.0.1 would still respond in the old one, where the replica cannot ask for holds.
-  runner-a:
-    <<: *runner
-    network_mode: "service:a"
-    volumes: ["data-a:/data"]
-    command: run --name=mail --health=http://a:8080/healthz --ready=http://a:8080/healthz --health-interval=1s
-  runner-b:
-    <<: *runner
-    network_mode: "service:b"
-    volumes: ["data-b:/data"]
-    command: run --name=mail --health=http://b:8080/healthz --ready=http://b:8080/healthz --health-interval=1s
-  runner-c:
-    <<: *runner
-    network_mode: "service:c"
-    volumes: ["data-c:/data"]
-    command: run --name=mail --health=http://c:8080/healthz --ready=http://c:8080/healthz --health-interval=1s
-
-  application-a: {<<: *application, network_mode: "service:a"}
-  application-b: {<<: *application, network_mode: "service:b"}
-  application-c: {<<: *application, network_mode: "service:c"}
+  a: {<<: *replica, hostname: a, ports: ["8081:8080"], volumes: ["data-a:/data", "./secret:/etc/duckduckgoose:ro,z"]}
+  b: {<<: *replica, hostname: b, ports: ["8082:8080"], volumes: ["data-b:/data", "./secret:/etc/duckduckgoose:ro,z"]}
+  c: {<<: *replica, hostname: c, ports: ["8083:8080"], volumes: ["data-c:/data", "./secret:/etc/duckduckgoose:ro,z"]}
 
 # Keep these volumes. A node that loses its data comes back as a new node.
 volumes: {data-a: {}, data-b: {}, data-c: {}}

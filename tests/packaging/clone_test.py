@@ -135,7 +135,7 @@ class Image(unittest.TestCase):
 
 class ComposeTest(unittest.TestCase):
     folder = None  # The directory of compose.yml.
-    application = {}  # Settings to add to each replica.
+    prefix = ""  # What precedes the letter in the name of a replica's service.
 
     def setUp(self):
         self.observer = pathlib.Path(self.enterContext(scratch.folder()))
@@ -143,10 +143,11 @@ class ComposeTest(unittest.TestCase):
         shell("chmod -R a+rX .; install -m 666 /dev/null work", self.observer)
         services = {}
         for it in "abc":
-            services[it] = {"environment": {"DUCK_PROMISE": harness.PROMISE}}
-            services[f"application-{it}"] = self.application | {
-                "environment": {"PYTHONPATH": "/observer", "REPLICA": it},
-                "volumes": [f"{self.observer}:/observer"]}
+            environment = {"DUCK_PROMISE": harness.PROMISE, "PYTHONPATH": "/observer",
+                           "REPLICA": it}
+            services[it] = {"environment": environment}
+            services[self.prefix + it] = {"environment": environment,
+                                          "volumes": [f"{self.observer}:/observer"]}
         (self.folder / "compose.override.yml").write_text(json.dumps({"services": services}))
         self.services = json.loads(self.compose("-f compose.yml config --format json"))["services"]
         self.addCleanup(podman.remove_containers)
@@ -187,8 +188,9 @@ class ComposeTest(unittest.TestCase):
         nodes = [pid_of(it) for it in "abc"]
         self.until("there are three voters and two spares", lambda: any(map(is_complete, nodes)))
 
-    def repair(self, service):
-        """Does what the manual requires after a container has restarted."""
+    def identities(self):
+        return shell("for it in a b c; do docker compose exec -T $it duckduckgoose record | "
+                     "grep ^node.id; done", self.folder)
 
     def check_faults(self, *kinds):
         """Kills each kind of the leader's containers: first until a failover, then briefly."""
@@ -198,18 +200,17 @@ class ComposeTest(unittest.TestCase):
             self.compose(f"kill {kind}{old}")
             self.leader(but=old)
             self.compose(f"start {kind}{old}")
-            self.repair(kind + old)
 
             self.until_complete()
             old = self.leader()
             crash(kind + old)
             self.leader()
-            self.repair(kind + old)
         self.until_complete()
 
 
 class Example(ComposeTest):
     folder = CLONE / "examples/compose"
+    prefix = "application-"
 
     def secret(self):
         return shell("cd $(podman volume inspect -f {{.Mountpoint}} duckduckgoose-example_setup); "
@@ -227,6 +228,10 @@ class Example(ComposeTest):
         harness.until("a replica works", lambda: self.work() or terminal.poll() is not None, 900)
         self.assertIsNone(terminal.poll(), log.read_text())
         self.until_complete()
+        self.assertNotRegex(log.read_text(), r"level=|\| .* INFO ", "expected only warnings")
+        self.until("there are two mails", lambda: len(self.work()) > 1)
+        first, second, *_ = self.work()
+        self.assertGreaterEqual(second.begin - first.begin, 1, "expected a pause between mails")
 
         urls = re.findall("<(http.*?)>", page)
         self.assertEqual(urls, [f"http://{port.get('host_ip')}:{port['published']}/"
@@ -252,54 +257,73 @@ class Example(ComposeTest):
         shell("docker compose up --detach", self.folder)
         secret = self.secret()
         self.check_faults("", "application-")
-        identities = "for it in a b c; do docker compose exec -T $it duckduckgoose record; done"
-        before = shell(f"{identities} | grep ^node.id", self.folder)
+        before = self.identities()
         self.compose("down")
         self.compose("up --detach")
         self.leader()
         self.assertEqual(self.secret(), secret)
-        self.assertEqual(shell(f"{identities} | grep ^node.id", self.folder), before)
+        self.assertEqual(self.identities(), before)
 
 
 class Template(ComposeTest):
-    folder = CLONE / "packaging"
-    application = {"image": "python:3-slim", "command": ["python", "-c", ASKS_FOR_HOLDS]}
+    """Follows the manual with an image whose user is not root."""
+
+    user = "1000"
 
     def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(scratch.folder()), "project")
+        self.folder.mkdir()
+        self.manual = pages.section("containers.md", "Docker Compose")
+        recipe = re.search("(?s)```dockerfile\n(.*?)```", self.manual)[1]
+        (self.folder / "app.py").write_text(ASKS_FOR_HOLDS)
+        (self.folder / "Dockerfile").write_text(
+            recipe.replace("application", "python:3-slim").replace("1000", self.user)
+            + "COPY --chmod=644 app.py /\n")
+        podman.build("--tag replica .", self.folder)
+        text = (CLONE / "packaging/compose.yml").read_text()
+        (self.folder / "compose.yml").write_text(text.replace(
+            "REPLACE: your image", "replica").replace("REPLACE: your command", "python /app.py"))
         super().setUp()
-        commands = re.findall(r"(?m)^#   (.*)", (self.folder / "compose.yml").read_text())
-        shell("\n".join(["rm -r secret", *commands]), self.folder)
+        shell("\n".join(re.findall(r"(?m)^#   (.*)", text)), self.folder)
+        self.until_complete()
 
-    def repair(self, service):
-        if service in ("a", "b", "c"):
-            manual = pages.section("containers.md", "Docker Compose")
-            self.compose(re.sub(r"\ba\b", service, re.search("compose (restart.*?)`", manual)[1]))
+    def until_complete(self):
+        super().until_complete()
         for port in 8081, 8082, 8083:
             self.until(f"port {port} serves", lambda: " 200 " in fetch(f"127.0.0.1:{port}/healthz"))
 
+    def commands(self, title):
+        """Returns the commands under this heading of the manual."""
+        text = self.manual.partition(f"### {title}\n")[2].partition("\n### ")[0]
+        return "".join(re.findall("(?s)```sh\n(.*?)```", text))
+
     def test_work_resumes_after_each_fault(self):
-        self.check_faults("", "runner-", "application-")
+        # Podman hides both faults of a shared network: Docker gives a restarted container a new
+        # network, and starts the containers in any order after a reboot.
+        self.assertEqual({name: it.get("network_mode") for name, it in self.services.items()},
+                         dict.fromkeys("abc"))
+        self.check_faults("")
 
-    def strand(self, letter):
-        """Restarts a node in a new network, as Docker does, before the runner's lease expires."""
-        node = look_up(letter, "ID")
-        shell(f"podman stop --time 0 {node}; podman start {node}")
+    def test_nodes_keep_their_identities_in_a_deployment(self):
+        before, old = self.identities(), [look_up(it, "ID") for it in "abc"]
+        shell(self.commands("Deploy a new image"), self.folder, 3 * PATIENCE_S)
+        self.leader()
+        self.assertEqual(set(old) & {look_up(it, "ID") for it in "abc"}, set())
+        self.assertEqual(self.identities(), before)
 
-    def test_replica_in_the_old_network_of_its_node_gives_up_the_task(self):
+    def test_migration_takes_over_the_files_of_the_old_nodes(self):
+        before = self.identities()
+        self.compose("stop")
+        shell("chown -R 65532:65532 secret/secret "
+              "$(podman volume inspect -f {{.Mountpoint}} project_data-{a,b,c})", self.folder)
+        shell(self.commands("Migrate from separate containers"), self.folder)
         self.until_complete()
-        for _ in range(2):
-            old = self.leader()
-            self.strand(old)
-            last = self.leader(but=old)
-        self.strand(last)
-        self.until("`status --all` reports the failing checks", lambda: re.search(
-            "(?s)check.*unhealthy$",
-            self.compose("exec -T a duckduckgoose status --all || echo unhealthy")))
+        self.leader()
+        self.assertEqual(self.identities(), before)
 
-        for it in "abc":  # On a slow machine, the lease might have expired during the restart.
-            for check in "health", "ready":
-                self.assertIn(f"--{check}=http://{it}:8080/healthz",
-                              self.services[f"runner-{it}"]["command"])
+
+class TemplateAsRoot(Template):
+    user = "0"
 
 
 if __name__ == "__main__":
