@@ -228,7 +228,7 @@ class Example(ComposeTest):
         harness.until("a replica works", lambda: self.work() or terminal.poll() is not None, 900)
         self.assertIsNone(terminal.poll(), log.read_text())
         self.until_complete()
-        self.assertNotRegex(log.read_text(), r"level=|\| .* INFO ", "expected only warnings")
+        self.assertNotRegex(log.read_text(), "level=|listening on", "expected only warnings")
         self.until("there are two mails", lambda: len(self.work()) > 1)
         first, second, *_ = self.work()
         self.assertGreaterEqual(second.begin - first.begin, 1, "expected a pause between mails")
