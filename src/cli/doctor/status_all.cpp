@@ -230,6 +230,21 @@ void ask_all(const ParsedCommand& call, const TargetNode& own, ProbeResults& res
   probe_all(call.values, own.timeout, ProbeDepth::all, results.nodes);
 }
 
+/// Asks the seed for the services and jobs. If it has stopped responding, asks a member that sees
+/// the goose. Returns false if there is a goose, but the jobs could not be listed.
+bool list_services_and_jobs(const ParsedCommand& call, ProbeResults& results) {
+  if (!find_goose(results)) return true;
+  const auto rank = [&results](const ProbedNode* it) {
+    return std::tuple{it->id == results.seed, it->status->goose.has_value(), !it->relay};
+  };
+  const ProbedNode& source = *std::ranges::max(responding_members(results), {}, rank);
+  results.services = probe_services(call.values, discovery_timeout, source);
+  if (const auto target = make_target(call.values, dial_address_of(source), discovery_timeout)) {
+    if (auto jobs = fetch_jobs(*target)) results.jobs = *std::move(jobs);
+  }
+  return results.jobs.has_value();
+}
+
 /// Queries all nodes in parallel, each within --timeout. If they disagree or a service is not
 /// running, retries briefly, because an election or failover might be in progress.
 ///
@@ -258,6 +273,11 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
     probe_all(call.values, discovery_timeout, ProbeDepth::status, results.nodes);
     is_outdated = false;
   }
+  if (!list_services_and_jobs(call, results)) {
+    // A node might have stalled after it sent its status, which would then look healthy.
+    probe_all(call.values, discovery_timeout, ProbeDepth::status, results.nodes);
+    list_services_and_jobs(call, results);
+  }
   for (ProbedNode& it : results.nodes) {
     it.has_default_data_dir = finds_default_data(call.values.environment(), it);
   }
@@ -268,15 +288,6 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
   const auto goose = find_goose(results);
   results.tenures = merge_tenures(seen, goose ? goose->best_status->token : std::nullopt);
   if (goose) {
-    // The seed might have stopped responding, and only a node that sees the goose can replace it.
-    const auto rank = [&results](const ProbedNode* it) {
-      return std::tuple{it->id == results.seed, it->status->goose.has_value(), !it->relay};
-    };
-    const ProbedNode& source = *std::ranges::max(responding_members(results), {}, rank);
-    results.services = probe_services(call.values, discovery_timeout, source);
-    if (const auto target = make_target(call.values, dial_address_of(source), discovery_timeout)) {
-      if (auto jobs = fetch_jobs(*target)) results.jobs = *std::move(jobs);
-    }
     add_cordoned_runners(results);
     add_names_not_taken(call, results);
   }

@@ -236,15 +236,21 @@ class WithFakeNode(SurveyTest):
         self.assertEqual(self.survey(first)[:2], (WRONG, {"disagrees"}))
 
     def test_other_members_are_still_trusted_if_the_first_node_fails_after_responding(self):
+        self.check_failure_after("/members")
+
+    def test_first_node_does_not_look_healthy_if_it_fails_after_its_last_status(self):
+        self.check_failure_after("/history")
+
+    def check_failure_after(self, last_path):
         goose, first, _ = self.servers
         respond = first.answer
 
-        def fail_after_listing_the_members(method, target, body):
-            if target.startswith("/members"):
+        def respond_until_the_last_path(method, target, body):
+            if target.startswith(last_path):
                 first.answer = lambda *_: (500, {})
             return respond(method, target, body)
 
-        first.answer = fail_after_listing_the_members
+        first.answer = respond_until_the_last_path
         code, found, answer = self.survey(first)
         self.assertEqual((code, found), (WRONG, {"unreachable"}))
         self.assertEqual(answer["goose"]["address"], goose.address)
