@@ -11,6 +11,9 @@ std::string quoted(std::string_view value) {
   const std::size_t url = value.find(after_scheme);
   if (value.find_first_of("@?;", url) != std::string_view::npos)
     shown = std::min(shown, url + after_scheme.size());
+  constexpr std::string_view password_key = "password=";  // as in a libpq connection string
+  if (const std::size_t key = value.find(password_key); key != std::string_view::npos)
+    shown = std::min(shown, key + password_key.size());
   std::string out{"\""};
   for (const char c : value.substr(0, shown)) {
     const auto byte = static_cast<unsigned char>(c);

@@ -71,6 +71,10 @@ TEST(Quoted, shows_only_the_scheme_of_a_url_that_might_contain_a_password) {
   EXPECT_EQ(wire::quoted("10.0.0.7@eth0"), "\"10.0.0.7@eth0\"");
 }
 
+TEST(Quoted, omits_the_password_of_a_connection_string) {
+  EXPECT_EQ(wire::quoted("host=db password=secret user=app"), "\"host=db password=...\"");
+}
+
 TEST(Quoted, replaces_control_characters_and_truncates_long_values) {
   EXPECT_EQ(wire::quoted("a\n\x1b[31mb\x7f"), "\"a??[31mb?\"");
   EXPECT_EQ(wire::quoted(std::string(81, 'x')), "\"" + std::string(80, 'x') + "...\"");
