@@ -29,7 +29,7 @@ x-replica: &replica
       # leader only while --ready passes.
       start_runner() {
         url=http://127.0.0.1:8080/healthz
-        duckduckgoose run --name=mail --health=$$url --ready=$$url --health-interval=1s & runner=$$!
+        duckduckgoose run --name=mail --health=$$url --ready=$$url --health-interval=1s $$priority & runner=$$!
       }
       is_running() { kill -0 $$1 2>/dev/null; }
       stop() { kill $$1 2>/dev/null; wait $$1; }
@@ -41,6 +41,10 @@ x-replica: &replica
         case $$code in 2 | 74 | 77 | 78 | 126 | 127) error=$$code stopping=yes; return 1 ;; esac
       }
 
+      # After a crash of the application, prefer the other replicas, or two broken ones could keep taking turns.
+      crashed=$$DUCK_DATA/application-crashed priority=
+      [ -s "$$crashed" ] && priority=--priority=50 && true >"$$crashed"
+
       error= stopping=
       trap stopping=yes TERM INT
       start_node; start_runner
@@ -50,6 +54,8 @@ x-replica: &replica
         needs_restart $$node && start_node
         needs_restart $$runner && start_runner
       done
+
+      [ -n "$$stopping" ] || echo yes >"$$crashed"
 
       # The application needs the runner and the node to finish its batch, and the runner needs the node to hand over.
       trap '' TERM INT

@@ -30,6 +30,8 @@ while signal.sigwait(signals) == signal.SIGTERM:
     os.write(1, b"application got SIGTERM\\n")
 os._exit(7)
 """
+# Passes the checks, and exits on SIGTERM.
+SERVER = sys.executable, "-c", APPLICATION.replace("signal.SIGTERM", "signal.SIGUSR2"), "8080"
 
 
 class Container(harness.Node):
@@ -64,10 +66,14 @@ class Script(harness.ClusterTest):
         port = str(harness.free_port())
         script = script.replace("$$", "$").replace("8080", port)
         programs = pathlib.Path(self.folder, "bin")
-        programs.mkdir()
-        (programs / "duckduckgoose").symlink_to(harness.PROGRAM)
-        self.container = it = self.node(Container)
-        command = command or (sys.executable, "-c", APPLICATION, port, "two words")
+        if not programs.exists():
+            programs.mkdir()
+            (programs / "duckduckgoose").symlink_to(harness.PROGRAM)
+            self.container = self.node(Container)
+            self.container.data.mkdir(mode=0o700)  # In a container, this is a volume.
+        it = self.container
+        command = [word.replace("8080", port) for word in
+                   command or (sys.executable, "-c", APPLICATION, "8080", "two words")]
         it.start_as([*self.shell, "-c", script, "sh", *command], **{
             "CONTAINER": it.port, "PATH": f"{programs}:{os.environ['PATH']}", "DUCK_DATA": it.data,
             "DUCK_PORT": it.port, "DUCK_PROMISE": harness.SHORT_PROMISE} | variables)
@@ -116,6 +122,20 @@ class Script(harness.ClusterTest):
     def test_application_that_exits_stops_the_container(self):
         os.kill(self.start_application(), signal.SIGUSR1)
         self.assert_exits(7)
+
+    def test_replica_has_a_lower_priority_after_a_crash_until_it_stops_cleanly(self):
+        def priority():
+            return harness.until("the runner has joined", lambda: self.container.serves_mail()
+                                 and self.ask(self.container, "/names/mail/status")["priority"])
+
+        self.start("false")
+        self.assert_exits(1)
+        self.start(*SERVER)
+        self.assertEqual(priority(), 50)
+        self.container.signal(signal.SIGTERM)
+        self.assert_exits(128 + signal.SIGTERM)
+        self.start(*SERVER)
+        self.assertEqual(priority(), 100)
 
     def test_sigterm_during_the_start_stops_everything(self):
         self.start("sh", "-c", "kill $PPID; exec sleep 1000")
