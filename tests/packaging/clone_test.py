@@ -311,6 +311,13 @@ class Template(ComposeTest):
         self.assertEqual(set(old) & {look_up(it, "ID") for it in "abc"}, set())
         self.assertEqual(self.identities(), before)
 
+    def test_deployment_stops_no_replica_while_another_is_down(self):
+        first = look_up("a", "ID")
+        self.compose("stop b")
+        said = shell(f"({self.commands('Deploy a new image')}) || true", self.folder, PATIENCE_S)
+        self.assertIn("another replica is down", said)
+        self.assertEqual(look_up("a", "ID"), first)
+
     def test_migration_takes_over_the_files_of_the_old_nodes(self):
         before = self.identities()
         self.compose("stop")
