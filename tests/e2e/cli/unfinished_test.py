@@ -4,6 +4,7 @@ to check the outcome.
 
 import itertools
 import json
+import math
 import threading
 import unittest
 
@@ -104,6 +105,54 @@ class Listing(unittest.TestCase):
             with self.subTest(words):
                 done = self.move(["handover", "--name", "db", *words], itertools.repeat(failure))
                 self.assertEqual(done, (0, "Done.\n", ""))
+
+    def test_listing_is_retried_for_only_a_quarter_of_the_timeout(self):
+        """Attempts are at least 100 ms apart, so a slow machine makes even fewer."""
+        failures = iter([self.NO_GOOSE] * 10)
+        _, _, err = self.move(["handover", "--name", "db", "--timeout", "4s"], failures)
+        self.assertIn("warning: cannot list the services", err)
+
+
+class Verification(unittest.TestCase):
+    """The service keeps failing on port 2, although its command is alive."""
+
+    def cordon(self, *words, left_behind=None, recovers_after=math.inf):
+        """Cordons port 1. With `left_behind`, the state of its runner, it is cordoned already and
+        the service has left. The service runs after `recovers_after` listings.
+        """
+        own, listings = fake_node.STATUS["id"], itertools.count()
+
+        def answer(method, path, _):
+            if method == "POST":
+                return {"in_force": True, "detail": "Done."}
+            if path.startswith("/jobs"):
+                return {"jobs": []}
+            if path.startswith("/members"):
+                return {"members": [{"id": own, "address": node.address, "voter": True,
+                                     "connected": True, "cordoned": bool(left_behind)}]}
+            if path.split("?")[0] != "/names":
+                return fake_node.status_of("db" if path.startswith("/names/") else "", 7, 2)
+            service = {"name": "db", "goose": {"id": own}, "token": 7, "state": "running",
+                       "state_ms": 60_000, "runners": 1, "waiting": []}
+            if left_behind or any(asked == "POST" for asked, _ in node.asked):
+                service |= {"goose": {"id": f"{2:016x}"}, "token": 8,
+                            "machines": [{"id": own, "state": left_behind or "aside"}]}
+                if next(listings) < recovers_after:
+                    service |= {"state": "failing", "command_alive": True}
+            return {"names": [service]}
+        node = fake_node.start(self, answer)
+        return harness.call("cordon", *words, "--node", node.address)
+
+    def test_explicit_timeout_is_not_extended_for_a_service_that_might_recover(self):
+        """Listings are 100 ms apart, so the recovery comes after the timeout."""
+        code, _, err = self.cordon("--timeout", "8s", recovers_after=90)
+        self.assertEqual(code, 1, err)
+        self.assertIn("db failed on", err)
+
+    def test_repeated_cordon_ignores_a_service_whose_runner_there_has_failed_or_stopped(self):
+        for state in "failed", "stopped":
+            with self.subTest(state):
+                self.assertEqual(self.cordon(left_behind=state), (0, "Done.\n", ""))
 
 
 class Unfinished(unittest.TestCase):
