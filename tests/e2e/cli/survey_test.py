@@ -241,16 +241,31 @@ class WithFakeNode(SurveyTest):
     def test_first_node_does_not_look_healthy_if_it_fails_after_its_last_status(self):
         self.check_failure_after("/history")
 
-    def check_failure_after(self, last_path):
-        goose, first, _ = self.servers
-        respond = first.answer
+    def test_services_are_listed_by_a_node_that_sees_the_goose_if_the_first_node_fails(self):
+        # The node that sees no goose has the lowest address, so it would win a tie.
+        blind, first, goose = sorted(self.servers, key=lambda it: it.address)
+        for member, server in zip(self.members, (goose, first, blind)):
+            member["address"] = server.address
+        self.answer(goose, 0)
+        self.answer(first, 1)
+        self.answer(blind, 2, goose=None, cause="2 of 3 voters unreachable")
+        self.fail_after(first, "/members")
+        self.survey(first)
+        self.assertIn("/names", [path.split("?")[0] for _, path in goose.asked])
 
-        def respond_until_the_last_path(method, target, body):
+    def fail_after(self, server, last_path):
+        respond = server.answer
+
+        def answer(method, target, body):
             if target.startswith(last_path):
-                first.answer = lambda *_: (500, {})
+                server.answer = lambda *_: (500, {})
             return respond(method, target, body)
 
-        first.answer = respond_until_the_last_path
+        server.answer = answer
+
+    def check_failure_after(self, last_path):
+        goose, first, _ = self.servers
+        self.fail_after(first, last_path)
         code, found, answer = self.survey(first)
         self.assertEqual((code, found), (WRONG, {"unreachable"}))
         self.assertEqual(answer["goose"]["address"], goose.address)
