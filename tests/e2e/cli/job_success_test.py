@@ -250,6 +250,18 @@ class Success(ServiceJobTest):
         reads = proc_field(watchdog, "io", "syscr")
         self.assertLess(reads / sleeps_of(watchdog), threads / 2)
 
+    def test_watchdog_follows_main_threads_in_every_scan(self) -> None:
+        """A scan reads at least one file for each process."""
+        children = 50
+        job = self.invoke(self.a, f"for _ in $(seq {children}); do sleep 1000 & done; "
+                          "echo $$ >pid; wait", options="--contain sweep")
+        self.noted_pid()
+        watchdog = await_scans(job, 1)
+        reads, sleeps = proc_field(watchdog, "io", "syscr"), sleeps_of(watchdog)
+        await_scans(job, 30)
+        reads, sleeps = proc_field(watchdog, "io", "syscr") - reads, sleeps_of(watchdog) - sleeps
+        self.assertGreater(reads / sleeps, children)
+
     def suspend(self, pid: int) -> None:
         self.addCleanup(processes.send, pid, signal.SIGCONT)
         processes.send(pid, signal.SIGSTOP)
