@@ -22,8 +22,8 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { line_max = 4096, cluster_max = 32, places_max = 5, path_max = 108, delay_ms_max = 300000 };
-enum { problem_max = 200 };
+enum { message_max = 4096, cluster_max = 32, problem_max = 200, delay_ms_max = 300000 };
+enum { path_count_max = 5, path_max = 108 };
 enum { wakes_wait = 1, wakes_sleep = 2 };
 // Times are in microseconds, on the clock of now_us().
 #define MS INT64_C(1000)
@@ -123,13 +123,13 @@ static void escape(const char* text, size_t limit, char* json) {
 struct problem {
   char text[2 * problem_max + 1];  // Escaped for JSON. Empty if there is no problem.
   int count;                       // How many reports the node has yet to count.
-  int is_unsent;                   // The node has yet to hear about a change.
+  int is_unsent;                   // A change has yet to be sent to the node.
   int64_t quiet_until;             // Changes before this time are combined into one message.
 };
 
 struct rules {
   char name[65];
-  uint64_t mark[2];
+  uint64_t run_id[2];  // Random.
   int priority;
   int alone;
   int64_t stop;      // How long the program gets to fetch a turn, and to end it.
@@ -138,7 +138,7 @@ struct rules {
   int has_problems;  // The node accepts `problem` messages.
   int wants;
   int begun;                      // The program has fetched its turn.
-  int has_news;                   // The program must be notified of a change.
+  int must_notify;                // The program must be notified of a change.
   uint64_t number;                // The number of the last request.
   int64_t asked_at;               // When that request was sent.
   int64_t ask_at;                 // When to send the next request.
@@ -146,10 +146,10 @@ struct rules {
   int64_t until;                  // When the lease expires, or 0 if there is no turn.
   int64_t reserve;                // Without a renewal, the work must stop this long before `until`.
   int64_t overtime;               // How long after `until` this turn's work can take to finish.
-  int64_t last;                   // The deadline for the program to fetch the turn, or to end it.
+  int64_t deadline;               // When the program must have fetched the turn, or ended it.
   char cluster[cluster_max + 1];  // The cluster that issued the token.
-  char goose[line_max];
-  char why[line_max];
+  char goose[message_max];
+  char why[message_max];
   struct problem problem;
 };
 
@@ -167,21 +167,22 @@ static int is_in_overtime(const struct rules* r, int64_t now) {
   return r->overtime != 0 && now >= r->until;
 }
 
-// Writes the first message. The mark lets the node recognise this election after a reconnect.
-static void write_hello(const struct rules* r, char* line) {
+// Writes the first message. `run_id` lets the node recognise this election after a reconnect.
+static void write_hello(const struct rules* r, char* message) {
   char delay[40] = "";
   if (r->delay != 0) snprintf(delay, sizeof delay, ",\"delay_us\":%" PRId64, r->delay);
-  snprintf(line, line_max,
+  snprintf(message, message_max,
            "{\"type\":\"runner\",\"protocol\":[1,1],\"version\":\"library\",\"run\":\"%016" PRIx64
            "%016" PRIx64 "\",\"name\":\"%s\",\"priority\":%d%s%s}\n",
-           r->mark[0], r->mark[1], r->name, r->priority, r->alone ? ",\"alone\":true" : "", delay);
+           r->run_id[0], r->run_id[1], r->name, r->priority, r->alone ? ",\"alone\":true" : "",
+           delay);
 }
 
 // Handles the node's first message. A node without `delays` never tells the goose about ours.
-static void read_hello(struct rules* r, const char* line) {
-  r->has_delays = is_true(line, "delays");
+static void read_hello(struct rules* r, const char* message) {
+  r->has_delays = is_true(message, "delays");
   if (!r->has_delays) r->overtime = 0;
-  r->has_problems = is_true(line, "problems");
+  r->has_problems = is_true(message, "problems");
   // The node forgets a problem when the connection closes.
   r->problem.is_unsent = r->problem.text[0] != '\0' || r->problem.count != 0;
   r->problem.quiet_until = 0;
@@ -190,14 +191,14 @@ static void read_hello(struct rules* r, const char* line) {
 }
 
 // Writes a request, which must be sent immediately, and schedules the next one.
-static void write_ask(struct rules* r, int64_t now, char* line) {
+static void write_ask(struct rules* r, int64_t now, char* message) {
   const int blocks = is_in_overtime(r, now);
-  const char* const is = blocks ? "over" : r->until != 0 ? "runs" : r->wants ? "waits" : "over";
+  const char* const state = blocks ? "over" : r->until != 0 ? "runs" : r->wants ? "waits" : "over";
   const int64_t left = r->until > now ? r->until - now : 0;
-  char last[100] = "";
+  char token[100] = "";
   char turn[100] = "";
   if (r->token != 0 && !blocks) {  // With "over", a token would confirm the stop.
-    snprintf(last, sizeof last, ",\"token\":%" PRIu64 ",\"cluster_id\":\"%s\"", r->token,
+    snprintf(token, sizeof token, ",\"token\":%" PRIu64 ",\"cluster_id\":\"%s\"", r->token,
              r->cluster);
   }
   if (blocks) {
@@ -205,8 +206,8 @@ static void write_ask(struct rules* r, int64_t now, char* line) {
   } else if (r->until != 0) {
     snprintf(turn, sizeof turn, ",\"left_us\":%" PRId64 ",\"stop_us\":%" PRId64, left, r->stop);
   }
-  snprintf(line, line_max, "{\"type\":\"ask\",\"number\":%" PRIu64 ",\"is\":\"%s\"%s%s}\n",
-           ++r->number, is, last, turn);
+  snprintf(message, message_max, "{\"type\":\"ask\",\"number\":%" PRIu64 ",\"is\":\"%s\"%s%s}\n",
+           ++r->number, state, token, turn);
   r->asked_at = now;
   // The node notifies a waiting program of a grant, so polling only tracks the current holder.
   const int64_t pause = r->until == 0 || blocks ? 2000 * MS : left / 8;
@@ -231,13 +232,13 @@ static void begin_turn(struct rules* r, int64_t now, uint64_t token, int64_t unt
   r->token = token;
   r->until = until;
   r->overtime = r->has_delays && minus_drift(r->delay) > 0 ? minus_drift(r->delay) : 0;
-  r->last = now + r->stop;
-  r->has_news = 1;
+  r->deadline = now + r->stop;
+  r->must_notify = 1;
 }
 
 static void fetch_turn(struct rules* r) {
   r->begun = 1;
-  r->last = NEVER;
+  r->deadline = NEVER;
   r->why[0] = '\0';
 }
 
@@ -253,20 +254,20 @@ static void end_turn(struct rules* r) {
 
 // The time until which the work can continue.
 static int64_t good_until(const struct rules* r) {
-  return r->begun && r->last == NEVER ? r->until - r->reserve : 0;
+  return r->begun && r->deadline == NEVER ? r->until - r->reserve : 0;
 }
 
 // The hard deadline, after which the program must not act.
 static int64_t over_at(const struct rules* r) {
-  return r->begun ? sooner(r->until + r->overtime, r->last) : 0;
+  return r->begun ? sooner(r->until + r->overtime, r->deadline) : 0;
 }
 
 static void must_end(struct rules* r, int64_t now, const char* why) {
-  if (r->begun && r->last != NEVER) return;
+  if (r->begun && r->deadline != NEVER) return;
   strcpy(r->why, why);
   if (r->begun) {
-    r->last = now + r->stop;
-    r->has_news = 1;
+    r->deadline = now + r->stop;
+    r->must_notify = 1;
   } else {
     end_turn(r);
   }
@@ -275,7 +276,8 @@ static void must_end(struct rules* r, int64_t now, const char* why) {
 // Applies expired deadlines. Call it first, so that a late response cannot revive a turn.
 static void lapse(struct rules* r, int64_t now) {
   if (r->until == 0) return;
-  if (!r->begun && now >= r->last) r->wants = 0;  // The next ddg_wait() requests the name again.
+  // If the program has missed its turn, the next ddg_wait() requests the name again.
+  if (!r->begun && now >= r->deadline) r->wants = 0;
   if (!r->wants) must_end(r, now, "this program did not call ddg_wait() in time");
   if (r->until != 0 && now >= r->until - r->reserve) must_end(r, now, "the lease was not renewed");
   // A program that has outlived its deadline (no_kill) gets no more renewals, but can still block.
@@ -286,64 +288,64 @@ static void lapse(struct rules* r, int64_t now) {
 
 // When to call lapse() next.
 static int64_t lapses_at(const struct rules* r) {
-  if (r->until == 0 || (r->begun && r->last != NEVER)) return NEVER;
-  return sooner(r->last, r->until - r->reserve);
+  if (r->until == 0 || (r->begun && r->deadline != NEVER)) return NEVER;
+  return sooner(r->deadline, r->until - r->reserve);
 }
 
-// Handles a message from the node.
-static void read_line(struct rules* r, int64_t now, const char* line) {
-  char text[line_max] = "";
-  copy_text(line, "type", text);
+// Handles any message from the node after its hello.
+static void read_message(struct rules* r, int64_t now, const char* message) {
+  char text[message_max] = "";
+  copy_text(message, "type", text);
   if (strcmp(text, "call") == 0) r->ask_at = 0;
-  if (strcmp(text, "answer") != 0 || number_in(line, "number") != (int64_t)r->number) return;
-  if (r->until == 0) copy_text(line, "why", r->why);
+  if (strcmp(text, "answer") != 0 || number_in(message, "number") != (int64_t)r->number) return;
+  if (r->until == 0) copy_text(message, "why", r->why);
   text[0] = '\0';  // A reason without a `goose` means that no machine is known to hold the name.
-  const int is_told = copy_text(line, "goose", text) || value_of(line, "why") != NULL;
+  const int is_told = copy_text(message, "goose", text) || value_of(message, "why") != NULL;
   if (is_told && strcmp(text, r->goose) != 0) {
     strcpy(r->goose, text);
-    r->has_news = 1;
+    r->must_notify = 1;
   }
-  if (r->until != 0 && is_true(line, "superseded")) {
+  if (r->until != 0 && is_true(message, "superseded")) {
     r->until = sooner(r->until, now + r->reserve);
     must_end(r, now, "");
     // This reason and deadline apply even if the turn was already ending (rule N16).
     strcpy(r->why, "another machine has already taken over");
-    r->last = sooner(r->last, now + r->reserve);
+    r->deadline = sooner(r->deadline, now + r->reserve);
   }
-  const uint64_t token = (uint64_t)number_in(line, "token");
-  if (token == 0 || !copy_text(line, "cluster_id", text) || strlen(text) > cluster_max) return;
-  const int64_t lasts = number_in(line, "lasts_us");
+  const uint64_t token = (uint64_t)number_in(message, "token");
+  if (token == 0 || !copy_text(message, "cluster_id", text) || strlen(text) > cluster_max) return;
+  const int64_t lasts = number_in(message, "lasts_us");
   const int64_t until = r->asked_at + minus_drift(lasts);
   // A different cluster has its own sequence of tokens, which can be lower.
   const int is_new = token > r->token || strcmp(text, r->cluster) != 0;
   if (r->until == 0 && r->wants && is_new) {
     strcpy(r->cluster, text);
-    r->reserve = number_in(line, "promise_us") / 4;
+    r->reserve = number_in(message, "promise_us") / 4;
     r->ask_at = r->asked_at + lasts / 8;
     begin_turn(r, now, token, until);
   }
   if (r->until == 0 || token != r->token || r->asked_at >= r->until) return;
   if (until > r->until) r->until = until;
-  if (is_true(line, "end")) must_end(r, now, "the service is moving to another machine");
+  if (is_true(message, "end")) must_end(r, now, "the service is moving to another machine");
 }
 
 // ---- An election: the rules, the connection to the node, and the kill timer.
 
 struct ddg_election {
   struct rules rules;
-  char places[places_max][path_max];  // The socket paths on which the node might be listening.
-  int place;                          // The index of the next path to try.
-  int line;                           // The socket to the node, or -1 if not connected.
-  int is_greeted;                     // The node's hello has arrived.
-  int trouble;                        // The errno of ddg_why(), or 0 if there is none.
-  char runner[65];                    // The service of this program's runner, if it is another.
-  int64_t retry_at;                   // When to try the next path if no hello has arrived.
-  int64_t pause;                      // The backoff between connection attempts.
-  char heard[line_max + 1];
-  size_t heard_size;
-  int changed;  // For ddg_fd().
-  int poked;    // Wakes the thread.
-  int alarm;    // Ends the sleeps in progress, each of which polls a duplicate. -1: not yet needed.
+  char paths[path_count_max][path_max];  // The sockets on which the node might be listening.
+  int next_path;                         // The index of the next path to try.
+  int socket_fd;                         // The socket to the node, or -1 if not connected.
+  int is_greeted;                        // The node's hello has arrived.
+  int trouble;                           // The errno of ddg_why(), or 0 if there is none.
+  char runner[65];                       // The service of this program's runner, if it is another.
+  int64_t retry_at;                      // When to try the next path if no hello has arrived.
+  int64_t pause;                         // The backoff between connection attempts.
+  char input[message_max + 1];           // Received bytes that are not yet a whole message.
+  size_t input_size;
+  int change_fd;  // The eventfd of ddg_fd().
+  int thread_fd;  // An eventfd that wakes the election's thread.
+  int sleep_fd;   // An eventfd of which each sleep polls a duplicate. -1: not yet needed.
   pthread_t thread;
   timer_t timer;  // Kills this process.
   int kills;
@@ -362,13 +364,13 @@ struct ddg_election {
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static ddg_election* elections;  // All elections that this process has joined.
 static uint64_t memory_token;
-static const ddg_options usual;
+static const ddg_options default_options;
 static __thread const char* join_error;  // Why the last ddg_join() rejected its arguments.
 
 static void lock(void) { pthread_mutex_lock(&mutex); }
 static void unlock(void) { pthread_mutex_unlock(&mutex); }
 
-static int is_in_memory(const ddg_election* e) { return e->places[0][0] == '\0'; }
+static int is_in_memory(const ddg_election* e) { return e->paths[0][0] == '\0'; }
 
 static int64_t time_of(clockid_t clock) {
   struct timespec now;
@@ -408,40 +410,42 @@ static void end_process(int number) {
   _exit(128 + SIGKILL);
 }
 
-// Ends every sleep in progress. Nobody reads the alarm, so no sleeper can miss it, even if another
-// turn has begun by the time it runs. Later sleeps get a new alarm.
-static void ring(ddg_election* e) {
-  if (e->alarm < 0) return;
-  eventfd_write(e->alarm, 1);
-  close(e->alarm);
-  e->alarm = -1;
+// Ends every sleep in progress. Nobody reads the eventfd, so no sleeper can miss the event, even if
+// another turn has begun by the time it runs. Later sleeps get a new eventfd.
+static void interrupt_sleeps(ddg_election* e) {
+  if (e->sleep_fd < 0) return;
+  eventfd_write(e->sleep_fd, 1);
+  close(e->sleep_fd);
+  e->sleep_fd = -1;
 }
 
 // Clears the given `wakes`, and returns whether any of them was pending.
 static int take_wakes(ddg_election* e, int wakes) {
   const int pending = __atomic_fetch_and(&e->wakes, ~wakes, __ATOMIC_SEQ_CST);
-  if (pending & wakes_sleep) ring(e);
+  if (pending & wakes_sleep) interrupt_sleeps(e);
   return (pending & wakes) != 0;
 }
 
-static void give(const char* name);
+static void grant_in_memory(const char* name);
 
 // Publishes changes to the program, the kill timer and ddg_goes_on(). Call it before every unlock.
-static void settle(ddg_election* e) {
+static void publish_state(ddg_election* e) {
   struct rules* const r = &e->rules;
-  if (is_in_memory(e)) give(r->name);
+  if (is_in_memory(e)) grant_in_memory(r->name);
   // The token is written first and read last, so that a reader never pairs an old turn's token with
   // a new turn's deadline.
   __atomic_store_n(&e->token, r->token, __ATOMIC_SEQ_CST);
   __atomic_store_n(&e->good_until, good_until(r), __ATOMIC_SEQ_CST);
   if (e->kills) set_timer(e, over_at(r));
-  if (good_until(r) == 0 || __atomic_load_n(&e->wakes, __ATOMIC_SEQ_CST) & wakes_sleep) ring(e);
-  if (r->has_news) eventfd_write(e->changed, 1);
-  r->has_news = 0;
+  if (good_until(r) == 0 || __atomic_load_n(&e->wakes, __ATOMIC_SEQ_CST) & wakes_sleep) {
+    interrupt_sleeps(e);
+  }
+  if (r->must_notify) eventfd_write(e->change_fd, 1);
+  r->must_notify = 0;
 }
 
-// Grants an in-memory name to the next election in line, unless the name is held.
-static void give(const char* name) {
+// Grants an in-memory name to the next waiting election, unless the name is held.
+static void grant_in_memory(const char* name) {
   const int64_t now = now_us();
   ddg_election* next = NULL;
   for (ddg_election* e = elections; e != NULL; e = e->next) {
@@ -452,37 +456,37 @@ static void give(const char* name) {
   }
   if (next == NULL) return;
   begin_turn(&next->rules, now, ++memory_token, NEVER);
-  settle(next);
+  publish_state(next);
 }
 
 // ---- The election's thread.
 
-static void hang_up(ddg_election* e, int64_t retry_at) {
-  if (e->line >= 0) close(e->line);
-  e->line = -1;
+static void disconnect(ddg_election* e, int64_t retry_at) {
+  if (e->socket_fd >= 0) close(e->socket_fd);
+  e->socket_fd = -1;
   e->is_greeted = 0;
-  e->heard_size = 0;
+  e->input_size = 0;
   e->retry_at = retry_at;
 }
 
 // The node might have restarted. A holder retries quickly, to reconnect before its lease expires.
 static void try_later(ddg_election* e, int64_t now) {
-  hang_up(e, now + (e->rules.until != 0 ? 10 * MS : e->pause));
+  disconnect(e, now + (e->rules.until != 0 ? 10 * MS : e->pause));
   if (e->pause < 1000 * MS) e->pause *= 2;
 }
 
 // A message this short is sent in full unless the node has stopped reading.
-static int say(const ddg_election* e, const char* line) {
-  const size_t size = strlen(line);
-  return send(e->line, line, size, MSG_NOSIGNAL) == (ssize_t)size;
+static int send_message(const ddg_election* e, const char* message) {
+  const size_t size = strlen(message);
+  return send(e->socket_fd, message, size, MSG_NOSIGNAL) == (ssize_t)size;
 }
 
 static void send_problem(ddg_election* e, int64_t now) {
   struct problem* const problem = &e->rules.problem;
-  char line[line_max];
-  snprintf(line, sizeof line, "{\"type\":\"problem\",\"text\":\"%s\",\"count\":%d}\n",
+  char message[message_max];
+  snprintf(message, sizeof message, "{\"type\":\"problem\",\"text\":\"%s\",\"count\":%d}\n",
            problem->text, problem->count);
-  if (say(e, line)) {
+  if (send_message(e, message)) {
     problem->count = problem->is_unsent = 0;
     problem->quiet_until = now + 250 * MS;
   } else {
@@ -491,25 +495,25 @@ static void send_problem(ddg_election* e, int64_t now) {
 }
 
 static void set_trouble(ddg_election* e, int trouble) {
-  if (trouble != e->trouble) e->rules.has_news = 1;
+  if (trouble != e->trouble) e->rules.must_notify = 1;
   e->trouble = trouble;
 }
 
 // Never suggest simply starting a node. Each replica's node would then create a cluster of its own,
 // and every replica would lead.
 static void explain_missing_node(ddg_election* e) {
-  char paths[places_max * (path_max + sizeof " or ")] = "";
-  for (int i = 0; i < places_max && e->places[i][0] != '\0'; ++i) {
+  char paths[path_count_max * (path_max + sizeof " or ")] = "";
+  for (int i = 0; i < path_count_max && e->paths[i][0] != '\0'; ++i) {
     const size_t size = strlen(paths);
-    snprintf(paths + size, sizeof paths - size, "%s%s", i == 0 ? "" : " or ", e->places[i]);
+    snprintf(paths + size, sizeof paths - size, "%s%s", i == 0 ? "" : " or ", e->paths[i]);
   }
   if (e->runner[0] == '\0') {
-    snprintf(e->rules.why, line_max,
+    snprintf(e->rules.why, message_max,
              "no node is listening on %s; this program needs a local node in the same cluster as "
              "the other replicas, or a sidecar with --library-socket",
              paths);
   } else {
-    snprintf(e->rules.why, line_max,
+    snprintf(e->rules.why, message_max,
              "this program joined service %s, but its runner is for service %s, and no node is "
              "listening on %s; join the name that the runner has in --name",
              e->rules.name, e->runner, paths);
@@ -517,69 +521,72 @@ static void explain_missing_node(ddg_election* e) {
 }
 
 static void dial(ddg_election* e, int64_t now) {
-  char hello[line_max];
+  char hello[message_max];
   write_hello(&e->rules, hello);
-  hang_up(e, now + 2000 * MS);
-  while (e->place < places_max && e->places[e->place][0] != '\0') {
+  disconnect(e, now + 2000 * MS);
+  while (e->next_path < path_count_max && e->paths[e->next_path][0] != '\0') {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
-    strcpy(at.sun_path, e->places[e->place++]);
-    e->line = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    strcpy(at.sun_path, e->paths[e->next_path++]);
+    e->socket_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     const struct sockaddr* const any = (const struct sockaddr*)&at;
-    if (e->line >= 0 && connect(e->line, any, sizeof at) == 0 && say(e, hello)) return;
-    hang_up(e, e->retry_at);
+    if (e->socket_fd >= 0 && connect(e->socket_fd, any, sizeof at) == 0 && send_message(e, hello)) {
+      return;
+    }
+    disconnect(e, e->retry_at);
   }
-  e->place = 0;
+  e->next_path = 0;
   // A node that is only starting or restarting is listening before the backoff reaches its limit.
   set_trouble(e, e->rules.until == 0 && e->pause >= 1000 * MS ? ENOENT : 0);
   try_later(e, now);
   if (e->rules.until == 0) explain_missing_node(e);
 }
 
-static void hear(ddg_election* e, int64_t now, const char* line) {
-  char type[line_max] = "";
-  copy_text(line, "type", type);
+static void handle_message(ddg_election* e, int64_t now, const char* message) {
+  char type[message_max] = "";
+  copy_text(message, "type", type);
   if (strcmp(type, "node") != 0) {
-    if (e->is_greeted) read_line(&e->rules, now, line);
+    if (e->is_greeted) read_message(&e->rules, now, message);
     return;
   }
-  e->place = 0;
-  const char* const versions = value_of(line, "protocol");
+  e->next_path = 0;
+  const char* const versions = value_of(message, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
   if (!is_known) strcpy(e->rules.why, "the duckduckgoose library is too old for the local node");
-  if (!is_known || copy_text(line, "refused", e->rules.why)) {
+  if (!is_known || copy_text(message, "refused", e->rules.why)) {
     e->trouble = EACCES;
-    e->rules.has_news = 1;
-    hang_up(e, now + 5000 * MS);
+    e->rules.must_notify = 1;
+    disconnect(e, now + 5000 * MS);
     return;
   }
-  read_hello(&e->rules, line);
+  read_hello(&e->rules, message);
   set_trouble(e, e->rules.delay != 0 && !e->rules.has_delays ? ENOTSUP : 0);
   e->is_greeted = 1;
   e->pause = 50 * MS;
 }
 
-static void read_lines(ddg_election* e, int64_t now) {
-  const ssize_t size = recv(e->line, e->heard + e->heard_size, sizeof e->heard - e->heard_size, 0);
+static void receive_messages(ddg_election* e, int64_t now) {
+  const ssize_t size =
+      recv(e->socket_fd, e->input + e->input_size, sizeof e->input - e->input_size, 0);
   if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  e->heard_size += size > 0 ? (size_t)size : 0;
+  e->input_size += size > 0 ? (size_t)size : 0;
   size_t done = 0;
   char* end = NULL;
-  while (e->line >= 0 && (end = memchr(e->heard + done, '\n', e->heard_size - done)) != NULL) {
+  while (e->socket_fd >= 0 && (end = memchr(e->input + done, '\n', e->input_size - done)) != NULL) {
     *end = '\0';
-    hear(e, now, e->heard + done);
-    done = (size_t)(end + 1 - e->heard);
+    handle_message(e, now, e->input + done);
+    done = (size_t)(end + 1 - e->input);
   }
-  if (e->line < 0) return;
-  e->heard_size -= done;
-  memmove(e->heard, e->heard + done, e->heard_size);
-  if (size <= 0 || e->heard_size == sizeof e->heard) try_later(e, now);
+  if (e->socket_fd < 0) return;
+  e->input_size -= done;
+  memmove(e->input, e->input + done, e->input_size);
+  if (size <= 0 || e->input_size == sizeof e->input) try_later(e, now);
 }
 
 // When to call explain_kill(): early enough for this thread to be scheduled before the kill, but so
 // late that the program is unlikely to stop in time.
 static int64_t explains_at(const ddg_election* e) {
   const struct rules* const r = &e->rules;
-  const int is_ending = r->begun && r->last != NEVER;
+  const int is_ending = r->begun && r->deadline != NEVER;
   if (!e->kills || !e->explains_kill || !is_ending || e->explained == r->token) return NEVER;
   return over_at(r) - sooner(r->reserve, r->stop) / 5;
 }
@@ -601,7 +608,7 @@ static void explain_kill(ddg_election* e) {
   lock();
 }
 
-static void* speak(void* election) {
+static void* run_thread(void* election) {
   ddg_election* const e = election;
   struct rules* const r = &e->rules;
   lock();
@@ -611,29 +618,29 @@ static void* speak(void* election) {
     if (!e->is_greeted && now >= e->retry_at) dial(e, now);
     if (e->is_greeted && now >= reports_at(r)) send_problem(e, now);
     if (e->is_greeted && now >= r->ask_at) {
-      char ask[line_max];
+      char ask[message_max];
       write_ask(r, now, ask);
-      if (!say(e, ask)) try_later(e, now);
+      if (!send_message(e, ask)) try_later(e, now);
     }
-    settle(e);
+    publish_state(e);
     if (e->leaves) break;
     if (now >= explains_at(e)) explain_kill(e);
     int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
     next = sooner(next, explains_at(e));
     if (e->is_greeted) next = sooner(next, reports_at(r));
     // Re-arm the timer halfway to the deadline; otherwise it would kill the process too early.
-    const int64_t over = sooner(r->until + r->overtime, r->last);
+    const int64_t over = sooner(r->until + r->overtime, r->deadline);
     if (e->kills && over > now) next = sooner(next, (now + over) / 2);
-    struct pollfd ends[] = {{e->poked, POLLIN, 0}, {e->line, POLLIN, 0}};
+    struct pollfd fds[] = {{e->thread_fd, POLLIN, 0}, {e->socket_fd, POLLIN, 0}};
     unlock();
     const int64_t pause = next > now ? (next - now) / MS + 1 : 0;
-    poll(ends, 2, next == NEVER ? -1 : (int)sooner(pause, INT_MAX));
+    poll(fds, 2, next == NEVER ? -1 : (int)sooner(pause, INT_MAX));
     lock();
     now = now_us();
     lapse(r, now);
-    eventfd_t pokes = 0;
-    if (ends[0].revents != 0) eventfd_read(e->poked, &pokes);
-    if (ends[1].revents != 0) read_lines(e, now);
+    eventfd_t ignored = 0;
+    if (fds[0].revents != 0) eventfd_read(e->thread_fd, &ignored);
+    if (fds[1].revents != 0) receive_messages(e, now);
   }
   unlock();
   return NULL;
@@ -646,17 +653,17 @@ static void* speak(void* election) {
 // has died.
 static void in_child(void) {
   for (ddg_election* e = elections; e != NULL; e = e->next) {
-    hang_up(e, NEVER);
+    disconnect(e, NEVER);
     end_turn(&e->rules);
     strcpy(e->rules.why, "this election belongs to the parent process; join again after fork()");
     e->good_until = e->kills = e->trouble = 0;
     e->is_inherited = 1;
     // Put a new eventfd behind ddg_fd(), so that the child cannot consume the parent's wake-ups.
-    close(e->poked);
-    if (e->alarm >= 0) close(e->alarm);
-    e->alarm = -1;
-    e->poked = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    dup3(e->poked, e->changed, O_CLOEXEC);
+    close(e->thread_fd);
+    if (e->sleep_fd >= 0) close(e->sleep_fd);
+    e->sleep_fd = -1;
+    e->thread_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    dup3(e->thread_fd, e->change_fd, O_CLOEXEC);
   }
   elections = NULL;
   unlock();
@@ -670,55 +677,59 @@ static int is_name(const char* name) {
 }
 
 // Lists the socket paths on which the node might be listening. Returns 0 if `where` is invalid.
-static int find_places(ddg_election* e, const char* where) {
+static int find_paths(ddg_election* e, const char* where) {
   static const struct {
     const char *variable, *before, *after;
-  } folders[] = {{"XDG_RUNTIME_DIR", "/duckduckgoose/", ".sock"},
-                 {"DUCK_DATA", "", "/runners.sock"},
-                 {"XDG_STATE_HOME", "/duckduckgoose/", "/runners.sock"},
-                 {"HOME", "/.local/state/duckduckgoose/", "/runners.sock"}};
-  const char* const its = getenv("DUCK_NAME");
+  } directories[] = {{"XDG_RUNTIME_DIR", "/duckduckgoose/", ".sock"},
+                     {"DUCK_DATA", "", "/runners.sock"},
+                     {"XDG_STATE_HOME", "/duckduckgoose/", "/runners.sock"},
+                     {"HOME", "/.local/state/duckduckgoose/", "/runners.sock"}};
+  const char* const runner_name = getenv("DUCK_NAME");
   if (where != NULL && strcmp(where, "memory") == 0) return 1;
-  const char* const line = where == NULL && its != NULL ? getenv("DUCK_LINE") : NULL;
-  if (line != NULL && strcmp(its, e->rules.name) == 0) where = line;
-  if (line != NULL && where == NULL) snprintf(e->runner, sizeof e->runner, "%s", its);
+  const char* const runner_path = where == NULL && runner_name != NULL ? getenv("DUCK_LINE") : NULL;
+  if (runner_path != NULL && strcmp(runner_name, e->rules.name) == 0) where = runner_path;
+  if (runner_path != NULL && where == NULL) {
+    snprintf(e->runner, sizeof e->runner, "%s", runner_name);
+  }
   if (where == NULL) where = getenv("DUCK_PORT");
   if (where == NULL) where = "4001";
-  if (*where == '/') return (size_t)snprintf(e->places[0], path_max, "%s", where) < path_max;
+  if (*where == '/') return (size_t)snprintf(e->paths[0], path_max, "%s", where) < path_max;
   const long number = strspn(where, "0123456789") == strlen(where) ? strtol(where, NULL, 10) : 0;
   if (number < 1 || number > 65535) return 0;
-  snprintf(e->places[0], path_max, "/run/duckduckgoose/%s.sock", where);
+  snprintf(e->paths[0], path_max, "/run/duckduckgoose/%s.sock", where);
   for (int i = 0, count = 1; i < 4; ++i) {
-    const char* const folder = getenv(folders[i].variable);
-    if (folder == NULL || *folder != '/') continue;
-    const char* const port = *folders[i].before == '\0' ? "" : where;
-    const int size = snprintf(e->places[count], path_max, "%s%s%s%s", folder, folders[i].before,
-                              port, folders[i].after);
-    if (size >= path_max) e->places[count][0] = '\0';  // too long for a socket
+    const char* const directory = getenv(directories[i].variable);
+    if (directory == NULL || *directory != '/') continue;
+    const char* const port = *directories[i].before == '\0' ? "" : where;
+    const int size = snprintf(e->paths[count], path_max, "%s%s%s%s", directory,
+                              directories[i].before, port, directories[i].after);
+    if (size >= path_max) e->paths[count][0] = '\0';  // too long for a socket
     if (size < path_max) ++count;
   }
   return 1;
 }
 
 // Validates and stores the name and options. Returns an error message, or NULL on success.
-static const char* configure(ddg_election* e, const char* name, const ddg_options* its) {
+static const char* configure(ddg_election* e, const char* name, const ddg_options* options) {
   if (name == NULL) return "no service name was given, and DUCK_NAME is not set";
   if (!is_name(name)) {
     return "a service name must be 1 to 64 letters, digits or ._- and start with a letter or digit";
   }
-  if (its->priority < 0 || its->priority > 255) return "priority must be between 1 and 255";
-  if (its->stop_ms < 0) return "the stop time must not be negative";
-  if (its->takeover_delay_ms < 0 || its->takeover_delay_ms > delay_ms_max) {
+  if (options->priority < 0 || options->priority > 255) return "priority must be between 1 and 255";
+  if (options->stop_ms < 0) return "the stop time must not be negative";
+  if (options->takeover_delay_ms < 0 || options->takeover_delay_ms > delay_ms_max) {
     return "the takeover delay must be between 0 and 5 minutes";
   }
-  if (memcmp(its->reserved, usual.reserved, sizeof usual.reserved) != 0) return "reserved is not 0";
+  if (memcmp(options->reserved, default_options.reserved, sizeof default_options.reserved) != 0) {
+    return "reserved is not 0";
+  }
   strcpy(e->rules.name, name);
-  e->rules.priority = its->priority != 0 ? its->priority : 100;
-  e->rules.alone = its->alone;
-  e->rules.stop = (its->stop_ms != 0 ? its->stop_ms : 8000) * MS;
-  set_delay(&e->rules, its->takeover_delay_ms * MS);
-  e->explains_kill = its->explain_kill != 0;
-  if (find_places(e, its->where)) return NULL;
+  e->rules.priority = options->priority != 0 ? options->priority : 100;
+  e->rules.alone = options->alone;
+  e->rules.stop = (options->stop_ms != 0 ? options->stop_ms : 8000) * MS;
+  set_delay(&e->rules, options->takeover_delay_ms * MS);
+  e->explains_kill = options->explain_kill != 0;
+  if (find_paths(e, options->where)) return NULL;
   return "`where` (or DUCK_PORT) must be the local node's port without a host, such as 4001, "
          "or the absolute path of its socket (at most 107 bytes)";
 }
@@ -743,7 +754,7 @@ static int start_thread(ddg_election* e) {
   sigfillset(&all);
   if (getpid() == 1) sigdelset(&all, SIGRTMAX);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  const int error = pthread_create(&e->thread, NULL, speak, e);
+  const int error = pthread_create(&e->thread, NULL, run_thread, e);
   pthread_sigmask(SIG_SETMASK, &before, NULL);
   return error == 0;
 }
@@ -753,41 +764,41 @@ static void release(ddg_election* e) {
   ddg_election** at = &elections;
   while (*at != NULL && *at != e) at = &(*at)->next;
   if (*at == e) *at = e->next;
-  hang_up(e, NEVER);
+  disconnect(e, NEVER);
   unlock();
   if (e->kills) timer_delete(e->timer);
-  if (e->changed >= 0) close(e->changed);
-  if (e->poked >= 0) close(e->poked);
-  if (e->alarm >= 0) close(e->alarm);
+  if (e->change_fd >= 0) close(e->change_fd);
+  if (e->thread_fd >= 0) close(e->thread_fd);
+  if (e->sleep_fd >= 0) close(e->sleep_fd);
   free(e);
 }
 
 ddg_election* ddg_join(const char* name, const ddg_options* options) {
   static pthread_once_t once = PTHREAD_ONCE_INIT;
-  const ddg_options* const its = options != NULL ? options : &usual;
+  if (options == NULL) options = &default_options;
   pthread_once(&once, watch_forks);
   ddg_election* const e = calloc(1, sizeof *e);
   if (e == NULL) return NULL;
   struct rules* const r = &e->rules;
-  e->line = e->changed = e->poked = e->alarm = -1;
+  e->socket_fd = e->change_fd = e->thread_fd = e->sleep_fd = -1;
   int error = EINVAL;
-  join_error = configure(e, name != NULL ? name : getenv("DUCK_NAME"), its);
+  join_error = configure(e, name != NULL ? name : getenv("DUCK_NAME"), options);
   if (join_error != NULL) goto failed;
-  if (getrandom(r->mark, sizeof r->mark, GRND_NONBLOCK) < 0) r->mark[0] = (uint64_t)getpid();
+  if (getrandom(r->run_id, sizeof r->run_id, GRND_NONBLOCK) < 0) r->run_id[0] = (uint64_t)getpid();
   e->pause = 50 * MS;
   e->retry_at = NEVER;
-  e->changed = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-  e->poked = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+  e->change_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+  e->thread_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   error = errno;
-  if (e->changed < 0 || e->poked < 0) goto failed;
+  if (e->change_fd < 0 || e->thread_fd < 0) goto failed;
   error = EAGAIN;
-  if (!its->no_kill && !is_in_memory(e) && !make_timer(e)) goto failed;
+  if (!options->no_kill && !is_in_memory(e) && !make_timer(e)) goto failed;
   lock();
   e->next = elections;
   elections = e;
   if (!is_in_memory(e)) dial(e, now_us());  // so that ddg_why() can report a missing node
   const int is_started = r->wants = start_thread(e);
-  settle(e);
+  publish_state(e);
   unlock();
   if (is_started) return e;
 failed:
@@ -802,7 +813,7 @@ static void begin(ddg_election* e) {
   lapse(&e->rules, now_us());
 }
 static void end(ddg_election* e) {
-  settle(e);
+  publish_state(e);
   unlock();
 }
 
@@ -820,24 +831,24 @@ int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
   while (1) {
     begin(e);
     eventfd_t ignored = 0;
-    eventfd_read(e->changed, &ignored);  // clear before checking, so that no wake-up is lost
+    eventfd_read(e->change_fd, &ignored);  // clear before checking, so that no wake-up is lost
     const int is_woken = take_wakes(e, wakes_wait | wakes_sleep);
     const int begins = r->until != 0 && !r->begun && !is_woken;
     if (begins) {
       fetch_turn(r);
       *token = r->token;
     } else if (r->until != 0 && !r->begun) {
-      r->has_news = 1;  // for the next call
+      r->must_notify = 1;  // for the next call
     }
     if (!r->wants) {
       r->wants = 1;
       r->ask_at = 0;
-      eventfd_write(e->poked, 1);
+      eventfd_write(e->thread_fd, 1);
     }
     const int is_over = r->begun || is_woken || now_us() >= until;
     end(e);
     if (is_over) return begins;
-    await_readable(e->changed, until);
+    await_readable(e->change_fd, until);
   }
 }
 
@@ -856,8 +867,8 @@ int ddg_goes_on(ddg_election* e, uint64_t token) {
 int ddg_sleep_fd(ddg_election* e, uint64_t token) {
   begin(e);
   const int goes_on = e->rules.token == token && good_until(&e->rules) != 0;
-  if (goes_on && e->alarm < 0) e->alarm = eventfd(0, EFD_CLOEXEC);
-  int fd = goes_on ? e->alarm : eventfd(1, EFD_CLOEXEC);
+  if (goes_on && e->sleep_fd < 0) e->sleep_fd = eventfd(0, EFD_CLOEXEC);
+  int fd = goes_on ? e->sleep_fd : eventfd(1, EFD_CLOEXEC);
   if (goes_on && fd >= 0) fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
   const int error = errno;
   end(e);
@@ -903,25 +914,25 @@ void ddg_report_problem(ddg_election* e, uint64_t token, const char* text) {
   if (r->begun && r->token == token) set_problem(r, escaped);
   const int is_sooner = reports_at(r) < before;
   unlock();
-  if (is_sooner) eventfd_write(e->poked, 1);
+  if (is_sooner) eventfd_write(e->thread_fd, 1);
 }
 
 void ddg_stopped(ddg_election* e, uint64_t token) {
   begin(e);
   if (e->rules.begun && e->rules.token == token) {
     end_turn(&e->rules);
-    eventfd_write(e->poked, 1);
+    eventfd_write(e->thread_fd, 1);
   }
   end(e);
 }
 
-int ddg_fd(ddg_election* e) { return e->changed; }
+int ddg_fd(ddg_election* e) { return e->change_fd; }
 
 void ddg_wake(ddg_election* e) {
   const int error = errno;
   __atomic_store_n(&e->wakes, wakes_wait | wakes_sleep, __ATOMIC_SEQ_CST);
-  eventfd_write(e->changed, 1);
-  eventfd_write(e->poked, 1);  // The thread rings the alarm, because that needs the lock.
+  eventfd_write(e->change_fd, 1);
+  eventfd_write(e->thread_fd, 1);  // The thread ends the sleeps, because that needs the lock.
   errno = error;
 }
 
@@ -953,7 +964,7 @@ void ddg_leave(ddg_election* e) {
   e->rules.wants = 0;
   end_turn(&e->rules);
   e->leaves = 1;
-  eventfd_write(e->poked, 1);
+  eventfd_write(e->thread_fd, 1);
   end(e);
   if (!e->is_inherited) pthread_join(e->thread, NULL);
   release(e);
@@ -970,7 +981,7 @@ void ddg_memory_move(const char* name) {
   lock();
   ddg_election* const holder = holder_of(name);
   if (holder != NULL) must_end(&holder->rules, now_us(), "another program is taking over");
-  if (holder != NULL) settle(holder);
+  if (holder != NULL) publish_state(holder);
   unlock();
 }
 
@@ -980,7 +991,7 @@ void ddg_memory_lose(const char* name) {
   if (holder != NULL) {
     holder->rules.until = now_us();
     lapse(&holder->rules, holder->rules.until);
-    settle(holder);
+    publish_state(holder);
   }
   unlock();
 }

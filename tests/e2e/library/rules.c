@@ -58,7 +58,7 @@ void rules_hello(const struct rules* r, char line[4096]) { write_hello(r, line);
 void rules_greet(struct rules* r, const char* line) { read_hello(r, line); }
 void rules_ask(struct rules* r, int64_t now, char line[4096]) { write_ask(r, now, line); }
 void rules_read(struct rules* r, int64_t now, const char* line, int hangs) {
-  read_line(r, now, line);
+  read_message(r, now, line);
   if (r->until != 0 && !r->begun && !hangs) fetch_turn(r);
 }
 void rules_lapse(struct rules* r, int64_t now) { lapse(r, now); }
@@ -74,7 +74,7 @@ const char* rules_goose(const struct rules* r) { return r->goose; }
 void rules_hear(const char* line) {
   ddg_election* const e = calloc(1, sizeof *e);
   if (e == NULL) abort();
-  e->line = -1;
-  hear(e, 0, line);
+  e->socket_fd = -1;
+  handle_message(e, 0, line);
   free(e);
 }
