@@ -162,7 +162,7 @@ static void set_delay(struct rules* r, int64_t delay) {
   if (r->stop < delay) r->stop = delay;
 }
 
-// Whether the work is running on after its lease, so that it must block the name (rule N12).
+// Whether the work is running on after its lease, so that it must block the service (rule N12).
 static int is_in_overtime(const struct rules* r, int64_t now) {
   return r->overtime != 0 && now >= r->until;
 }
@@ -276,7 +276,7 @@ static void must_end(struct rules* r, int64_t now, const char* why) {
 // Applies expired deadlines. Call it first, so that a late response cannot revive a turn.
 static void lapse(struct rules* r, int64_t now) {
   if (r->until == 0) return;
-  // If the program has missed its turn, the next ddg_wait() requests the name again.
+  // If the program has missed its turn, the next ddg_wait() requests the service again.
   if (!r->begun && now >= r->deadline) r->wants = 0;
   if (!r->wants) must_end(r, now, "this program did not call ddg_wait() in time");
   if (r->until != 0 && now >= r->until - r->reserve) must_end(r, now, "the lease was not renewed");
@@ -299,7 +299,7 @@ static void read_message(struct rules* r, int64_t now, const char* message) {
   if (strcmp(text, "call") == 0) r->ask_at = 0;
   if (strcmp(text, "answer") != 0 || number_in(message, "number") != (int64_t)r->number) return;
   if (r->until == 0) copy_text(message, "why", r->why);
-  text[0] = '\0';  // A reason without a `goose` means that no machine is known to hold the name.
+  text[0] = '\0';  // A reason without a `goose` means that the service has no known holder.
   const int is_told = copy_text(message, "goose", text) || value_of(message, "why") != NULL;
   if (is_told && strcmp(text, r->goose) != 0) {
     strcpy(r->goose, text);
@@ -444,7 +444,7 @@ static void publish_state(ddg_election* e) {
   r->must_notify = 0;
 }
 
-// Grants an in-memory name to the next waiting election, unless the name is held.
+// Grants an in-memory service to the next waiting election, unless the service is held.
 static void grant_in_memory(const char* name) {
   const int64_t now = now_us();
   ddg_election* next = NULL;

@@ -1,5 +1,9 @@
-/* Leader election for a service name such as "mail". Only one program in a cluster holds a name at
- * a time. Requires C99 and Linux.
+/* Leader election for a service such as "mail". Only one program in a cluster holds a service at a
+ * time. Requires C99 and Linux.
+ *
+ * If a turn must end and the program does not call ddg_stopped() in time, the kernel kills the
+ * whole process, so that its work cannot overlap with the next program's. See `stop_ms`,
+ * `takeover_delay_ms` and `no_kill`.
  *
  * Times are in milliseconds. All functions except ddg_leave() are thread-safe. Only ddg_wait() and
  * ddg_sleep() block: interrupt them with ddg_wake(), not with pthread_cancel(). The library has no
@@ -23,9 +27,9 @@ typedef struct ddg_options {
   /* "4002": the local node with that port. The default is DUCK_PORT, or else 4001.
    * "/a/b.sock": the node listening on that socket. "memory": no node, for tests. */
   const char* where;
-  /* 1 to 255, default 100. A free name goes to the program with the highest priority. */
+  /* 1 to 255, default 100. A free service goes to the program with the highest priority. */
   int priority;
-  /* How long the program gets to stop when the name moves. The default is 8000. */
+  /* How long the program gets to stop when the service moves. The default is 8000. */
   int stop_ms;
   /* 1: the kernel does not kill this process when its time runs out. */
   int no_kill;
@@ -41,10 +45,10 @@ typedef struct ddg_options {
   intptr_t reserved[2];
 } ddg_options;
 
-/* Starts competing for the name, so call it once the program is ready to work. Returns immediately,
- * even if no node is running yet. `options` can be NULL. If `name` is NULL, DUCK_NAME is used.
- * The process that sets DUCK_NAME can also set DUCK_LINE to the socket that it provides for that
- * name.
+/* Starts competing for the service `name`, so call it once the program is ready to work. Returns
+ * immediately, even if no node is running yet. `options` can be NULL. If `name` is NULL, DUCK_NAME
+ * is used. The process that sets DUCK_NAME can also set DUCK_LINE to the socket that it provides
+ * for that service.
  *
  * A name consists of 1 to 64 letters, digits, '.', '_' and '-', and starts with a letter or digit.
  * Names are case-sensitive.
@@ -54,15 +58,15 @@ typedef struct ddg_options {
  * or threads. */
 ddg_election* ddg_join(const char* name, const ddg_options* options);
 
-/* Waits for the next turn: a period during which this program holds the name.
+/* Waits for the next turn: a period during which this program holds the service.
  *
  * Returns 1 when the turn starts; *token is then higher than in all earlier turns on any machine.
  * Returns 0 if timeout_ms has elapsed (-1 means no timeout), ddg_wake() was called, or this program
  * already has a turn. Each turn is returned once. If the program does not fetch it within stop_ms,
- * the name goes to another program.
+ * the service goes to another program.
  *
  * A timeout of 0 does not wait for the node, so right after ddg_join() it returns 0 even if the
- * name is free. In a forked child, a timeout of -1 returns 0 immediately. */
+ * service is free. In a forked child, a timeout of -1 returns 0 immediately. */
 int ddg_wait(ddg_election* election, int timeout_ms, uint64_t* token);
 
 /* 1: the work can continue. 0: finish it and call ddg_stopped(). Once the result is 0, it stays 0
@@ -113,17 +117,17 @@ void ddg_wake(ddg_election* election);
  * ENOTSUP means that the program gets turns, but no takeover delay after its lease, because it runs
  * under `run --warm` or the node is too old.
  *
- * ddg_goose(): the node whose machine holds the name, such as "b:4001". With an external
+ * ddg_goose(): the node whose machine holds the service, such as "b:4001". With an external
  * store, it is the machine's name. Empty: unknown. */
 size_t ddg_why(ddg_election* election, char* text, size_t size);
 size_t ddg_goose(ddg_election* election, char* text, size_t size);
 
-/* Gives up the name permanently and frees the election. All work must have stopped, and no other
+/* Gives up the service permanently and frees the election. All work must have stopped, and no other
  * call can be in progress. Does nothing for NULL. */
 void ddg_leave(ddg_election* election);
 
 /* For tests with `where` set to "memory", in which this process's elections take turns holding the
- * name. There is no node, and nothing is killed.
+ * service. There is no node, and nothing is killed.
  *
  * ddg_memory_move() asks the holder to hand over. ddg_memory_lose() expires its lease now, and
  * skips any takeover delay. */

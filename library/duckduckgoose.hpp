@@ -1,6 +1,7 @@
 #pragma once
 
-// A C++17 wrapper for duckduckgoose.h, which documents the behaviour.
+// A C++17 wrapper for duckduckgoose.h, which documents the behaviour. If a turn must end and its
+// Turn is not destroyed in time, the kernel kills the whole process.
 
 #include <algorithm>
 #include <atomic>
@@ -20,7 +21,8 @@ namespace duckduckgoose {
 
 namespace detail {
 
-/// State shared by an Election, its Turn and any waiting threads. The last owner gives up the name.
+/// State shared by an Election, its Turn and any waiting threads. The last owner gives up the
+/// service.
 struct Shared {
   ~Shared() { ddg_leave(election); }
 
@@ -30,8 +32,8 @@ struct Shared {
 
 }  // namespace detail
 
-/// A period during which this program holds the name. The destructor reports that all of the turn's
-/// work has stopped. A Turn can outlive its Election.
+/// A period during which this program holds the service. The destructor reports that all of the
+/// turn's work has stopped. A Turn can outlive its Election.
 class Turn {
  public:
   Turn(Turn&& other) noexcept = default;
@@ -70,11 +72,11 @@ class Turn {
   std::uint64_t token_;
 };
 
-/// Competes for the name throughout its lifetime. Only the constructor throws (std::system_error).
+/// Competes for a service throughout its lifetime. Only the constructor throws (std::system_error).
 ///
 /// A global Election is destroyed when main() returns, while other threads might still be working.
 /// The destructor therefore interrupts every wait() in progress, and lets a live Turn keep the
-/// name.
+/// service.
 class Election {
  public:
   explicit Election(const std::string& name, const ddg_options& options = {}) {
