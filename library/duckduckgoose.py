@@ -1,5 +1,7 @@
 """Leader election for a service such as "mail". Only one program in a cluster holds it at a time.
 
+Make this call in every replica of your application, and one of them calls send_mail(turn):
+
     duckduckgoose.lead("mail", send_mail, interval=30, takeover_delay=20)
 
 To run the loop yourself, use join():
@@ -10,11 +12,22 @@ To run the loop yourself, use join():
 
 With asyncio, use `async with`, `async for` and Turn.sleep_async().
 
+A turn is a period during which this program holds the service. It must end when an operator moves
+the service, or when the program cannot renew its lease, as in a network partition. If the work does
+not stop in time, the whole process is killed, so that the work cannot overlap with the next turn.
+Set `takeover_delay` to your longest piece of work plus a tenth. A piece is one call of lead()'s
+task, or whatever the program does between two calls of Turn.goes_on().
+
+Each replica needs either a DuckDuckGoose node on its machine, with all nodes in the same cluster,
+or a sidecar with --library-socket. If the cluster has a secret, a program that runs neither as root
+nor as the node's user must be in the group duckduckgoose-apps. A program that finds no node, or is
+refused, keeps waiting and logs a warning on the "duckduckgoose" logger.
+
 After join(), the service is released only explicitly: by stopped(), close(), or leaving a `with`
 block or a `for` iteration. Garbage collection and interpreter exit never release it, because
 threads might still be working.
 
-Times are in seconds. See duckduckgoose.h for the behaviour of each function.
+All times are in seconds. The documentation of join() explains the options.
 """
 
 import atexit
@@ -221,7 +234,15 @@ class _TaskCall:
 
 
 class Turn:
-    """A period during which this program holds the name. All work must stop before it ends."""
+    """A period during which this program holds the service. All work must stop before it ends.
+
+    You get a turn from an Election, or as the argument of lead()'s task. Leaving a `with turn:`
+    block calls stopped().
+
+    Attributes:
+        token: The fencing token, an integer that is higher than in all earlier turns on any
+            machine. Send it with every write, so that the recipient can reject lower tokens.
+    """
 
     def __init__(self, election: "Election", token: int) -> None:
         self._election, self.token = election, token
@@ -230,7 +251,9 @@ class Turn:
         self._problem_lock = threading.RLock()
 
     def goes_on(self) -> bool:
-        """Whether another piece of work can begin."""
+        """Returns whether another piece of work can begin. Once it is False, it stays False for
+        this turn: finish the piece in progress and end the turn, or the process can be killed.
+        """
         if call := self._task_call:
             call.end_piece()
         return self._goes_on()
@@ -240,8 +263,10 @@ class Turn:
                 and bool(_call(_library.ddg_goes_on, self._election._handle, self.token)))
 
     def sleep(self, seconds: float) -> bool:
-        """Pauses, and returns whether the turn goes on. Only the end of the turn, wake() and
-        close() cut the pause short. A wake-up stays pending for the next wait().
+        """Pauses, and returns the result of goes_on(). Use it instead of time.sleep().
+
+        Only the end of the turn, Election.wake(), Election.close() and LeaderTask.stop() cut the
+        pause short. A wake-up stays pending for the next Election.wait().
         """
         end = time.monotonic() + seconds
         with self._pause():
@@ -299,11 +324,19 @@ class Turn:
         return self._goes_on()
 
     def left(self) -> float:
+        """Returns for how many more seconds the program can act if its lease is not renewed,
+        including the takeover delay. This is a good timeout for requests. At 0, it must not act.
+        """
         return _call(_library.ddg_left_ms, self._election._handle, self.token) / 1000
 
     def report_problem(self, text: Optional[str]) -> None:
         """Tells the operator that the work is failing, until the turn ends or None or "" clears
-        the problem. Anyone can read the status, so keep secrets out of the text.
+        the problem. It appears in `duckduckgoose status --all` and in the metrics, but does not
+        end the turn.
+
+        Anyone can read the status, so keep secrets out of the text. Only its first 200 bytes are
+        used. The report is ignored under `duckduckgoose run --warm`, and if the node or the
+        installed C library is version 0.7.0 or older.
         """
         if not isinstance(text, (str, type(None))):
             raise TypeError(f"invalid problem {text!r}: expected a string or None")
@@ -323,6 +356,12 @@ class Turn:
                       next(reversed(self._problems.values()), None))
 
     def stopped(self) -> None:
+        """Ends the turn, so that another program can start immediately. This program keeps
+        competing for the next turn.
+
+        All of the turn's work must have stopped, including that of other threads and of child
+        processes. A second call has no effect. lead(), `for` and `with` call it for you.
+        """
         if self._election.turn is self:
             self._election.turn = None
         if handle := self._election._handle:
@@ -391,7 +430,17 @@ class _AsyncTurns:
 
 
 class Election:
-    """Competes for the name until close() is called."""
+    """Competes for a service until close() is called. Use join() to create one.
+
+    `for turn in election` waits for each turn, and ends it when the iteration ends, even by `break`
+    or an exception. The loop exits after wake() or close(). `async for` does the same, except that
+    leaving the loop early does not end the turn, so put it in an `async with` block.
+
+    Leaving a `with` or `async with` block calls close().
+
+    Attributes:
+        turn: The Turn that has begun and has not been stopped yet, or None.
+    """
 
     def __init__(self, name: str, options: _Options) -> None:
         # C would truncate the name at a NUL.
@@ -411,7 +460,7 @@ class Election:
         self._process = os.getpid()
 
     def close(self) -> None:
-        """Gives up the name permanently, and interrupts every wait, sleep and loop in progress.
+        """Gives up the service permanently, and interrupts every wait, sleep and loop in progress.
         Safe to call from other threads and from signal handlers, but all work must have stopped.
         """
         handle, self._handle, self.turn = self._handle, None, None
@@ -420,7 +469,16 @@ class Election:
             handle.stopped(handle.token.value)
 
     def wait(self, timeout: Optional[float] = None) -> Optional[Turn]:
-        """Returns None on timeout, after wake() or close(), or if there is already a turn."""
+        """Waits up to `timeout` seconds for the next turn, or indefinitely if it is None. When the
+        turn's work has stopped, call Turn.stopped().
+
+        Returns None on timeout, if wake() or close() interrupts the wait, or if there is already a
+        turn. A timeout of 0 does not wait for the node, so right after join() it returns None even
+        if the service is free.
+
+        Raises ValueError if the election is already closed, and RuntimeError if a forked child
+        waits without a timeout.
+        """
         self._open_handle()
         return self._next_turn(timeout)
 
@@ -491,13 +549,26 @@ class Election:
         _logger().warning(message, *arguments, stacklevel=2)
 
     def wake(self) -> None:
+        """Interrupts the wait() or `for` loop that is waiting for a turn, or else the next one.
+        Also interrupts every Turn.sleep() in progress, or else the next one before that wait.
+
+        It does not end the turn, so set a flag to stop your work. Safe to call from other threads
+        and from signal handlers.
+        """
         self._is_woken = True
         _call(_library.ddg_wake, self._handle)
 
     def fileno(self) -> int:
+        """Returns a file descriptor for event loops. Do not read from it or close it.
+
+        It becomes readable on any change, and stays readable until the next wait(). When it is
+        readable, call wait(0), and check goes_on() if there is a turn. Raises ValueError if the
+        election is closed.
+        """
         return int(_library.ddg_fd(self._open_handle()))
 
     def why(self) -> str:
+        """Explains why there is no turn, or why it is ending. Empty while the work can continue."""
         handle = self._handle
         try:
             return _text(_library.ddg_why, handle) if handle else "this election is closed"
@@ -505,6 +576,11 @@ class Election:
             del handle  # as in _call()
 
     def goose(self) -> str:
+        """Returns the node whose machine holds the service, such as "b:4001", or "" if unknown.
+
+        With an external store, it is the machine's name. While this program is waiting, the result
+        is refreshed every 2 seconds.
+        """
         handle = self._handle
         return _text(_library.ddg_goose, handle) if handle else ""
 
@@ -542,9 +618,35 @@ def _clamp(number: float) -> int:
 
 def join(name: str, where: _Where = None, priority: int = 100, stop_time: float = _STOP_TIME,
          kill: bool = True, alone: bool = False, takeover_delay: float = 0.0) -> Election:
-    """Starts competing for the name. Raises OSError if the name or an option is invalid.
+    """Starts competing for a service, and returns immediately, even if no node is running yet.
 
-    Set `takeover_delay` to the longest piece of work plus a tenth, in every replica.
+    If a turn must end and its work does not stop in time, the whole process is killed, but its
+    child processes are not. A forked child gets no turns from its parent's election, so join in
+    each worker.
+
+    Args:
+        name: The service's name: 1 to 64 letters, digits, ".", "_" and "-", starting with a letter
+            or digit. It is case-sensitive.
+        where: The local node's port, such as 4002, or the absolute path of a node's or sidecar's
+            socket. The default is the environment variable DUCK_PORT, or else 4001. Under
+            `duckduckgoose run --warm --name NAME`, the default for that service is the runner.
+            With "memory", this process's elections take turns without a node, for tests.
+        priority: 1 to 255. A free service goes to the program with the highest priority.
+        stop_time: How many seconds the work has to stop in a planned move, such as a handover. It
+            is raised to at least `takeover_delay`. It gives no extra time if the lease expires.
+        kill: If False, the process is never killed, so two programs might work at once.
+        alone: Set it to True if this program never starts other processes. If it dies, its node
+            then lets the next program start immediately, without waiting for the lease to expire.
+        takeover_delay: How many seconds the work has to finish after the lease has expired, at most
+            300. Set it to the longest piece of work plus a tenth, and to the same value in every
+            replica. A failover takes this much longer, and so does the first turn after the
+            cluster starts. Without it, work has only a quarter of the cluster's election timeout
+            (0.25 seconds by default) to stop. Under `run --warm`, it only raises `stop_time`.
+            A sidecar with an external store has its own times: it fits the delay into its lease,
+            and refuses a delay of more than half of its DUCK_LEASE.
+
+    Raises:
+        OSError: The name or an option is invalid, or the process has run out of resources.
     """
     return Election(name, _Options(
         where=os.fsencode(str(where)) if where else None, priority=_clamp(priority),
@@ -629,7 +731,7 @@ class _Monitor:
 
 
 class LeaderTask:
-    """The background thread that lead() has started."""
+    """The background thread that calls a task. Use lead() to create one."""
 
     def __init__(self, election: Election, task: Callable[[Turn], object], interval: float,
                  stop_time: float, has_delay: bool = False) -> None:
@@ -650,7 +752,8 @@ class LeaderTask:
         atexit.register(_stop_tasks)
 
     def stop(self) -> bool:
-        """Makes goes_on() false, and waits up to the stop time for the call in progress.
+        """Makes Turn.goes_on() false, and waits for the call in progress, for at most `stop_time`
+        or `takeover_delay`, whichever is longer.
 
         Returns whether this process has left the election. If not, it leaves as soon as the call
         returns. When called from the task, this method does not wait.
@@ -776,14 +879,34 @@ def _defers_its_work(function: object) -> bool:
 def lead(name: str, task: Callable[[Turn], object], interval: float = 1.0, *, where: _Where = None,
          priority: int = 100, stop_time: float = _STOP_TIME, kill: bool = True, alone: bool = False,
          takeover_delay: float = 0.0) -> LeaderTask:
-    """Calls task(turn) in a background thread whenever this program holds the name, with a pause of
-    `interval` after each call. The other arguments are those of join().
+    """Calls task(turn) repeatedly in a background thread whenever this program holds the service.
+    Returns immediately. In a server that forks, call it in each worker, not in the master process.
 
-    Exceptions and slow calls are logged. After three exceptions in a row, the problem is reported
-    to the node, and the turn ends so that another replica can try.
+    If a turn must end and the call in progress does not return in time, the whole process is
+    killed, but its child processes are not. A call is never interrupted otherwise, so give its
+    network requests a timeout.
 
-    The task must finish its work before it returns. LeaderTask.stop() runs at exit, but not after
-    an unhandled SIGTERM.
+    Exceptions and slow calls are logged on the "duckduckgoose" logger. After three exceptions in a
+    row, the problem is reported to the node, and the turn ends so that another replica can try.
+
+    The thread does not keep the program running. Call LeaderTask.stop() before the program exits.
+    It also runs at exit, but not after an unhandled SIGTERM, and lead() installs no signal handler.
+
+    Args:
+        name: The service's name, as in join().
+        task: A function that takes a Turn. It must finish its work before it returns, so it cannot
+            be `async def` or a generator. A long task can loop on Turn.goes_on().
+        interval: How many seconds to pause after each call. Every turn begins with a call, so two
+            calls can be closer together when the service moves.
+        takeover_delay: Set it to the longest call plus a tenth, in seconds, and to the same value
+            in every replica. For a task that loops on Turn.goes_on(), use its longest iteration.
+            A failover takes this much longer. See join() for the details.
+        where, priority, stop_time, kill, alone: See join().
+
+    Raises:
+        TypeError: The task is not callable, or is `async def` or a generator.
+        ValueError: The interval is negative.
+        OSError: As in join().
     """
     if not callable(task):
         raise TypeError(f"invalid task {task!r}: expected a function that takes a turn")
@@ -797,10 +920,12 @@ def lead(name: str, task: Callable[[Turn], object], interval: float = 1.0, *, wh
 
 
 def memory_move(name: str) -> None:
-    """For tests with where="memory": asks the holder to hand over."""
+    """For tests with where="memory": asks the holder of the service `name` to hand over."""
     _library.ddg_memory_move(name.encode())
 
 
 def memory_lose(name: str) -> None:
-    """For tests with where="memory": expires the holder's lease, and skips any takeover delay."""
+    """For tests with where="memory": expires the lease on the service `name`, and skips any
+    takeover delay. Nothing is killed.
+    """
     _library.ddg_memory_lose(name.encode())

@@ -7,6 +7,7 @@ import asyncio
 import ctypes
 import gc
 import importlib.util
+import inspect
 import itertools
 import os
 import pathlib
@@ -436,6 +437,24 @@ class Errors(unittest.TestCase):
                                     ("stop time", "mail", {"stop_time": -1})):
             with self.subTest(rule), self.assertRaisesRegex(OSError, rule):
                 duckduckgoose.join(name, **{"where": "memory"} | options)
+
+
+class Help(unittest.TestCase):
+    def public(self, owner):
+        return [it for name, it in vars(owner).items() if not name.startswith("_")
+                and getattr(it, "__module__", None) == duckduckgoose.__name__]
+
+    def test_every_public_function_class_and_method_has_a_docstring(self):
+        found = self.public(duckduckgoose)
+        found += [method for it in found if inspect.isclass(it) for method in self.public(it)]
+        self.assertLessEqual({duckduckgoose.lead, duckduckgoose.Turn.left}, set(found))
+        self.assertEqual([it.__qualname__ for it in found if not it.__doc__], [])
+
+    def test_docstrings_of_lead_and_join_list_every_argument(self):
+        for function in (duckduckgoose.lead, duckduckgoose.join):
+            for name in inspect.signature(function).parameters:
+                with self.subTest(function=function.__name__, argument=name):
+                    self.assertRegex(function.__doc__, rf"(?m)^ *(\w+, )*{name}(, \w+)*: ")
 
 
 if __name__ == "__main__":
