@@ -123,8 +123,8 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.name }} has different virtual IPs or service types across the machines in
-            {{ $labels.job }}
+            {{ $labels.name }} has different virtual IPs, service types or takeover delays across
+            the machines in {{ $labels.job }}
           description: "Run `duckduckgoose status --all` to see the differences."
 
       - alert: DuckDuckGooseNameTrouble

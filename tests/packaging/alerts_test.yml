@@ -334,7 +334,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: pond, name: mail, severity: warning}
             exp_annotations:
-              summary: mail has different virtual IPs or service types across the machines in pond
+              summary: mail has different virtual IPs, service types or takeover delays across the machines in pond
               description: "Run `duckduckgoose status --all` to see the differences."
       - {eval_time: 7m, alertname: DuckDuckGooseServiceDiffers}
 
