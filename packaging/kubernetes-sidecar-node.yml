@@ -71,7 +71,7 @@ spec:
         - name: duckduckgoose
           image: "REPLACE: the duckduckgoose image"
           # Makes this a sidecar, which stops after your application. As a plain container, the node would stop
-          # before your application had released the service, and every planned move would take 2 s.
+          # before your application had released the service, and a planned move would take 2 s plus any takeover delay.
           restartPolicy: Always
           env:
             - {name: DUCK_JOIN, value: "mail-0.duck:4001,mail-1.duck:4001,mail-2.duck:4001"}
