@@ -266,6 +266,7 @@ class Units(StatesTest):
         self.until_findings("runner_failed", "name_nowhere")
 
     def notes(self):
+        self.until_state("running")  # The finding can appear before the runner has sent its notes.
         return [it["what"] for it in json.loads(self.until_findings("name_alone"))["notes"]]
 
     def test_a_runner_that_is_not_enabled_in_systemd_produces_a_status_note(self):
@@ -314,7 +315,6 @@ class Units(StatesTest):
 
     def test_an_invalid_health_interval_and_a_missing_health_check_produce_status_notes(self):
         self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVAL=5\n")
-        self.until_state("running")
         unchecked, invalid = self.notes()
         self.assertIn("set DUCK_HEALTH", unchecked)
         self.assertRegex(invalid, "line 3 of .*DUCK_HEALTH_INTERVAL")
