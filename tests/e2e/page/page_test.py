@@ -177,8 +177,10 @@ class Page(PageTest):
         self.run_in_page(f"document.querySelector('.name[title=\"{other.address}\"]').click()")
         self.until_shown("Make this machine the goose")
         command = self.run_in_page("document.querySelector('.panel code').innerText")
-        self.run_in_page("document.querySelector('.panel .copy').click()")
-        self.until_shown("Copied")
+        # The label lasts 1.5 s, or until the next redraw, so the script that clicks must read it.
+        label = self.run_in_page("{ const button = document.querySelector('.panel .copy');"
+                                 "  button.click(); button.innerText }")
+        self.assertEqual(label, "Copied")
         words = shlex.split(command)
         self.assertEqual(words[:2], ["duckduckgoose", "handover"])
         harness.until(f"`{command}` succeeds", lambda: harness.call(*words[1:])[0] == 0)
