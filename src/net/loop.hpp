@@ -58,8 +58,8 @@ class Loop {
   /// the wall clock (docs/decisions.md, "One clock").
   [[nodiscard]] static Instant now();
 
-  /// The wall clock, in Unix milliseconds. It is used only for display and as the starting point
-  /// for a cluster's tokens (Configuration::token_base).
+  /// The wall clock, in Unix milliseconds. No lease or election depends on it. For its few uses,
+  /// see docs/decisions.md, "One clock".
   [[nodiscard]] static std::uint64_t unix_ms();
 
   /// Runs `work` in a new detached thread, so that a slow disk does not block the loop. Returns
