@@ -11,7 +11,6 @@ from tests.packaging import machines
 from tests.released import building
 from tests.support import skips
 
-RELEASE_0_7_0 = "b6d88f6c2c6a8f1a0662301320db264aae3624db"
 GROUP = "duckduckgoose-apps"
 MEMBER = f"SupplementaryGroups={GROUP}"
 APPLICATION = """import signal, sys, duckduckgoose
@@ -104,5 +103,5 @@ class UpgradeFrom070(GroupTest):
 if __name__ == "__main__":
     skips.need_namespaces()
     if "Applications" not in sys.argv:
-        UpgradeFrom070.packages = building.packaged(RELEASE_0_7_0) / "package"
+        UpgradeFrom070.packages = building.packaged(building.RELEASES["0.7.0"]) / "package"
     machines.main(GroupTest)

@@ -195,6 +195,7 @@ USES = [
     (200, "GET n1/names/<service>/history"),
     (0, "spread --quiet --node <n1>"),
     (0, "cordon --json --node <n3>"),
+    (0, "cordon --no-verify --json --node <n3>", "0.7.0"),
     (200, "POST n3/uncordon '{}'"),
     # A scheduled job. The second machine joins the run of the first.
     (0, "only --job <job> --every 1d --node <n1> -- env"),
