@@ -44,7 +44,11 @@ std::optional<std::string> why_group_refuses(const net::LocalConnection& socket,
     std::string why =
         "this user is not allowed to use the library; add SupplementaryGroups=duckduckgoose-apps "
         "to the [Service] section of the program's systemd unit";
-    if (!group) return why + ", and create that group with `groupadd --system duckduckgoose-apps`";
+    if (!group) {
+      return why +
+             ", and create that group with `groupadd --system duckduckgoose-apps`; in a container, "
+             "run the program as the node's user instead";
+    }
     if (!is_unmapped(*group)) return why;
     return why +
            "; the node's sandbox also hides that group, so enable and restart the node's unit, or "

@@ -87,7 +87,9 @@ class Members(GroupTest):
     def test_refusal_explains_a_missing_or_hidden_group(self):
         define_group(None)
         self.start(OTHER)
-        self.assertIn("groupadd --system duckduckgoose-apps", self.refusal(APPS, OTHER))
+        refusal = self.refusal(APPS, OTHER)
+        self.assertIn("groupadd --system duckduckgoose-apps", refusal)
+        self.assertIn("in a container, run the program as the node's user instead", refusal)
         define_group()
         self.assertIn("PrivateUsers=no", self.refusal(APPS))
 
