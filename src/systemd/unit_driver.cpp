@@ -94,16 +94,19 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
                               .prior_oneshot_state = OneshotMarker{name, it.id()}.read()},
                    .processes = cgroup.processes()});
   }
+  const Instant asked_at = os::now();
   auto states = query_units(names);
   if (!states) return std::nullopt;
+  const Duration response_time = os::now() - asked_at;
   const auto uptime =
       std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
   for (std::size_t i = 0; i < units.size(); ++i) {
     const auto cgroup = os::Cgroup::at(units[i].cgroup);
-    auto& [properties, report, processes] = all[i];
+    auto& [properties, report, processes, min_pause] = all[i];
     properties = std::move((*states)[i]);
     const UnitReport before = std::exchange(report, report_of(properties, uptime));
     report.has_processes = before.has_processes || !cgroup.is_empty();
+    if (report.has_job) min_pause = std::min(3 * response_time, unit_backoff_max);
     const auto is_command = [id = control_process_of(properties)](pid_t it) { return it == id; };
     report.has_only_cleanup =
         report.is(UnitPhase::cleaning_up) && std::ranges::all_of(cgroup.processes(), is_command);
@@ -154,7 +157,8 @@ StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop) {
   const auto all = poll_units(name, {&unit, 1});
   const PolledUnit polled = all ? all->front() : PolledUnit{};
   StopStep step{.effects = stop.step(os::now(), all ? std::optional{polled.report} : std::nullopt),
-                .is_unresponsive = !all};
+                .is_unresponsive = !all,
+                .min_pause = polled.min_pause};
   report_bad_transitions(step.effects.transitions);
   if (step.effects.job == UnitJob::refused_start)
     TurnLog{name}.add(TurnLog::cleanup_repeated, unit.name);

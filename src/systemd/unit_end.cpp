@@ -41,7 +41,8 @@ StopStep stop_unit(const std::string& name, const Unit& unit, const StopPlan& pl
       os::Cgroup::at(unit.cgroup).await_empty(unit_backoff_max);
     }
     const Instant now = os::now();
-    std::this_thread::sleep_for(std::min(now + backoff, stop.wake_at(now)) - now);
+    const Duration pause = std::max(backoff, step.min_pause);
+    std::this_thread::sleep_for(std::min(now + pause, stop.wake_at(now)) - now);
     if (unit.is_oneshot) backoff = std::min(2 * backoff, oneshot_backoff_max);
   }
 }

@@ -114,7 +114,7 @@ class UnitFollower {
     auto polled = poll_units(name_, units_);
     if (!polled) return false;
     polled_ = *std::move(polled);
-    for (auto& [properties, report, processes] : polled_) {
+    for (auto& [properties, report, processes, min_pause] : polled_) {
       report.is_restarting = has_sigterm == 0 &&
                              report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
                              has_restart_job(properties);
@@ -178,7 +178,10 @@ class UnitFollower {
 
   Duration poll_interval() {
     const Duration backoff = std::exchange(backoff_, std::min(2 * backoff_, unit_backoff_max));
-    if (group_.is_stopping() && has_oneshot()) return std::min(backoff, oneshot_backoff_max);
+    if (group_.is_stopping() && has_oneshot()) {
+      const Duration min_pause = std::ranges::max(polled_, {}, &PolledUnit::min_pause).min_pause;
+      return std::max(std::min(backoff, oneshot_backoff_max), min_pause);
+    }
     // wait() cannot watch a unit whose processes have left its group, or arrived after the poll.
     const bool is_watched = std::ranges::all_of(units_, [](const Unit& it) {
       return it.is_oneshot || !os::Cgroup::at(it.cgroup).is_empty();
@@ -209,7 +212,7 @@ class UnitFollower {
   /// Only the guard can distinguish a skipped start from a unit that ran and exited between two
   /// polls.
   [[nodiscard]] std::string failure_of(std::size_t unit) const {
-    const auto& [state, report, processes] = polled_[unit];
+    const auto& [state, report, processes, min_pause] = polled_[unit];
     const bool has_stopped_cleanly = group_.is_leaving() && units_[unit].is_oneshot &&
                                      report.oneshot_state == OneshotState::stopped;
     if (!group_.was_start_queued(unit) || has_stopped_cleanly) return {};
