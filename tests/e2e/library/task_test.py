@@ -327,7 +327,9 @@ class Task(LeadTest):
 
 class Processes(WorkersTest):
     def output_of(self, program):
-        it = self.worker(self.node(), sys.executable, "-Bu", "-c", f"if True:{program}")
+        # Without this variable, eventlet imports all of setuptools, which is too slow under load.
+        it = self.worker(self.node(), "env", "SETUPTOOLS_USE_DISTUTILS=stdlib", sys.executable,
+                         "-Bu", "-c", f"if True:{program}")
         self.assertEqual(it.wait(), 0, it.words())
         return it.words()
 
