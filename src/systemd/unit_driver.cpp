@@ -82,6 +82,10 @@ std::string why_work_remains(const std::string& name, const Unit& unit, const Po
 
 }  // namespace
 
+Duration min_pause_after(const UnitReport& unit, Duration response_time) {
+  return unit.has_job ? std::min(3 * response_time, unit_backoff_max) : Duration{};
+}
+
 std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
                                                   std::span<const Unit> units) {
   std::vector<std::string> names;
@@ -106,7 +110,7 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
     properties = std::move((*states)[i]);
     const UnitReport before = std::exchange(report, report_of(properties, uptime));
     report.has_processes = before.has_processes || !cgroup.is_empty();
-    if (report.has_job) min_pause = std::min(3 * response_time, unit_backoff_max);
+    min_pause = min_pause_after(report, response_time);
     const auto is_command = [id = control_process_of(properties)](pid_t it) { return it == id; };
     report.has_only_cleanup =
         report.is(UnitPhase::cleaning_up) && std::ranges::all_of(cgroup.processes(), is_command);

@@ -22,10 +22,12 @@ struct PolledUnit {
   /// The processes that were in the control group before the poll. A command that systemd started
   /// later is not listed, so it cannot be mistaken for a leftover process.
   std::vector<pid_t> processes;
-  /// The minimum wait before the next poll. systemd begins a queued job only when it is idle, so
-  /// many runners that polled without a break would keep their own stops from beginning.
-  Duration min_pause{};
+  Duration min_pause{};  ///< See min_pause_after().
 };
+
+/// The minimum wait before the next poll. systemd begins a queued job only when it is idle, so many
+/// runners that polled without a break would keep their own starts and stops from beginning.
+[[nodiscard]] Duration min_pause_after(const UnitReport& unit, Duration response_time);
 
 /// Polls the units of the service `name`, and updates the records of its oneshot units. None:
 /// systemd is not responding.
@@ -42,7 +44,7 @@ void report_bad_transitions(std::span<const Transition> transitions);
 struct StopStep {
   StopEffects effects;
   bool is_unresponsive = false;  ///< systemd is not responding.
-  Duration min_pause{};          ///< See PolledUnit::min_pause.
+  Duration min_pause{};          ///< See min_pause_after().
   /// Why the unit's work might still be running, with the fix. Empty: the stop is confirmed.
   std::string why_unconfirmed{};
 };

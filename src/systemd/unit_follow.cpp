@@ -88,7 +88,7 @@ class UnitFollower {
       if (!has_answer && !might_have_work()) return report_unresponsive_systemd();
       if (has_answer) can_continue = step();
       if (group_.has_ended()) return finish();
-      if (can_continue) wait(has_answer ? poll_interval() : unit_backoff_max);
+      if (can_continue) wait(has_answer ? next_pause() : unit_backoff_max);
     }
     return exit_code::try_again;
   }
@@ -114,10 +114,10 @@ class UnitFollower {
     auto polled = poll_units(name_, units_);
     if (!polled) return false;
     polled_ = *std::move(polled);
-    for (auto& [properties, report, processes, min_pause] : polled_) {
-      report.is_restarting = has_sigterm == 0 &&
-                             report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
-                             has_restart_job(properties);
+    for (PolledUnit& it : polled_) {
+      it.report.is_restarting = has_sigterm == 0 &&
+                                it.report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
+                                has_restart_job(it.properties);
     }
     return true;
   }
@@ -178,10 +178,7 @@ class UnitFollower {
 
   Duration poll_interval() {
     const Duration backoff = std::exchange(backoff_, std::min(2 * backoff_, unit_backoff_max));
-    if (group_.is_stopping() && has_oneshot()) {
-      const Duration min_pause = std::ranges::max(polled_, {}, &PolledUnit::min_pause).min_pause;
-      return std::max(std::min(backoff, oneshot_backoff_max), min_pause);
-    }
+    if (group_.is_stopping() && has_oneshot()) return std::min(backoff, oneshot_backoff_max);
     // wait() cannot watch a unit whose processes have left its group, or arrived after the poll.
     const bool is_watched = std::ranges::all_of(units_, [](const Unit& it) {
       return it.is_oneshot || !os::Cgroup::at(it.cgroup).is_empty();
@@ -189,6 +186,12 @@ class UnitFollower {
     if (!group_.is_running() || !is_watched || populated().size() != populated_.size())
       return backoff;
     return has_oneshot() ? oneshot_poll_interval : unit_poll_interval;
+  }
+
+  Duration next_pause() {
+    Duration pause = poll_interval();
+    for (const PolledUnit& it : polled_) pause = std::max(pause, it.min_pause);
+    return pause;
   }
 
   /// Waits until `limit` has passed, SIGTERM arrives, or a unit appears to have stopped. A unit can
@@ -212,7 +215,8 @@ class UnitFollower {
   /// Only the guard can distinguish a skipped start from a unit that ran and exited between two
   /// polls.
   [[nodiscard]] std::string failure_of(std::size_t unit) const {
-    const auto& [state, report, processes, min_pause] = polled_[unit];
+    const UnitProperties& state = polled_[unit].properties;
+    const UnitReport& report = polled_[unit].report;
     const bool has_stopped_cleanly = group_.is_leaving() && units_[unit].is_oneshot &&
                                      report.oneshot_state == OneshotState::stopped;
     if (!group_.was_start_queued(unit) || has_stopped_cleanly) return {};

@@ -8,6 +8,7 @@
 
 #include "os/process/cgroup.hpp"
 #include "systemd/drop_in.hpp"
+#include "systemd/unit_driver.hpp"
 #include "systemd/unit_notes.hpp"
 #include "systemd/unit_report.hpp"
 
@@ -56,6 +57,13 @@ TEST(Unit, stop_timeout_is_parsed_and_capped_at_four_minutes) {
   EXPECT_EQ(parse_stop_timeout("2min 1s 500ms"), 121500ms);
   EXPECT_EQ(parse_stop_timeout("1h"), 4min);
   EXPECT_EQ(parse_stop_timeout("infinity"), 4min);
+}
+
+TEST(Unit, pause_between_polls_grows_with_the_response_time_only_while_a_job_is_queued) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(min_pause_after({.has_job = true}, 20ms), 60ms);
+  EXPECT_EQ(min_pause_after({.has_job = true}, 2s), 1s);
+  EXPECT_EQ(min_pause_after({.has_job = false}, 2s), 0s);
 }
 
 TEST(Unit, without_a_main_process_is_rejected_with_a_suggested_alternative) {
