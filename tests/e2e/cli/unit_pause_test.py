@@ -5,6 +5,7 @@ units at once on a real systemd.
 """
 
 import itertools
+import os
 import signal
 
 from tests.e2e.cli import unit_group_test, unit_test
@@ -71,6 +72,19 @@ class OneshotUnit(WithSlowSystemd, unit_group_test.WithGroup):
         self.start("follow")
         self.until_job("start --no-block web.service")
         self.assert_pauses_between_queries()
+
+    def test_follow_does_not_pause_after_sigterm(self) -> None:
+        """A pause reads cgroup.events, so it would never end once that file is a named pipe."""
+        os.mkfifo(self.home / "pipe")
+        self.group_has(7)
+        self.units_are("failed", "active")
+        self.on("start", "echo Job=17 >>unit")
+        self.on("stop", "mv pipe group/cgroup.events\n"
+                        "read -r _ _ _ follow _ </proc/$PPID/stat; kill $follow")
+        self.start("follow")
+        self.until_job("stop --no-block web.service")
+        harness.until("`unit follow` records that the service is stopping",
+                      lambda: "stopping" in (unit_test.RUN / "started").read_text())
 
     def test_end_pauses_while_a_stop_is_queued(self) -> None:
         self.delay_is(1000)
