@@ -41,8 +41,7 @@ StopStep stop_unit(const std::string& name, const Unit& unit, const StopPlan& pl
       os::Cgroup::at(unit.cgroup).await_empty(unit_backoff_max);
     }
     const Instant now = os::now();
-    const Duration pause = std::max(backoff, step.min_pause);
-    std::this_thread::sleep_for(std::min(now + pause, stop.wake_at(now)) - now);
+    std::this_thread::sleep_for(stop.wake_at(now, std::max(backoff, step.min_pause)) - now);
     if (unit.is_oneshot) backoff = std::min(2 * backoff, oneshot_backoff_max);
   }
 }

@@ -25,8 +25,8 @@ StopEffects UnitStop::step(Instant now, const std::optional<UnitReport>& unit) {
   return out;
 }
 
-Instant UnitStop::wake_at(Instant now) const {
-  Instant next = Instant::max();
+Instant UnitStop::wake_at(Instant now, Duration pause) const {
+  Instant next = now + pause;
   for (const Instant it :
        {plan_.hurry_at, plan_.kill_leftovers_at, plan_.kill_at, plan_.give_up_at}) {
     if (it > now) next = std::min(next, it);

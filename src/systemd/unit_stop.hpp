@@ -102,8 +102,8 @@ class UnitStop {
 
   [[nodiscard]] bool is_over() const { return state_.is(State::confirmed, State::unconfirmed); }
   [[nodiscard]] bool is_confirmed() const { return state_.is(State::confirmed); }
-  /// The next deadline after `now`, at which the caller should poll again.
-  [[nodiscard]] Instant wake_at(Instant now) const;
+  /// When the caller should poll again: after `pause`, or at the next deadline if that is sooner.
+  [[nodiscard]] Instant wake_at(Instant now, Duration pause) const;
 
   /// A unit that is starting without a process is stopped after this many consecutive reports. A
   /// stop thaws the group, so it must not be requested while systemd is merely between two steps of

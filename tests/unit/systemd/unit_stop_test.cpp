@@ -124,6 +124,14 @@ TEST(UnitStop, still_requests_a_stop_job_when_it_times_out_unconfirmed) {
   expect_steps(oneshot, {{.report = {}, .verdict = Verdict::unconfirmed}});
 }
 
+TEST(UnitStop, ends_a_pause_early_at_the_next_deadline) {
+  const UnitStop stop{oneshot};
+  EXPECT_EQ(stop.wake_at(at(5), 2s), at(7));
+  EXPECT_EQ(stop.wake_at(at(9), 2s), at(10));
+  EXPECT_EQ(stop.wake_at(at(10), 2s), at(12));
+  EXPECT_EQ(stop.wake_at(at(29), 2s), at(30));
+}
+
 TEST(UnitStop, is_requested_again_if_a_start_replaces_its_job) {
   expect_steps({}, {{0, busy(starting), UnitJob::stop},
                     {0, busy(terminating)},
