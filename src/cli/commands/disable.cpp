@@ -81,9 +81,8 @@ Expected<void> check_stops(const Values& values, const std::string& name,
     const auto there = fetch_status_at(values, address, goose_query_timeout, name);
     if (!there || !there->status.on_duck_failure) continue;
     return refuse(exit_code::no,
-                  "{0} is disabled, but did not stop cleanly on {1} (the on-duck hook "
-                  "failed: {2}) and might still be running there; run `duckduckgoose status --name "
-                  "{0}` for details",
+                  "{0} is disabled, but did not stop cleanly on {1} ({2}) and might still be "
+                  "running there; run `duckduckgoose status --name {0}` for details",
                   name, address, *there->status.on_duck_failure);
   }
   return {};

@@ -121,7 +121,7 @@ class Disable(DisableTest):
         for _ in range(2):
             code, _, err = self.a.command("disable", self.name)
             self.assertEqual(code, 1, err)
-            self.assertIn(f"did not stop cleanly on {self.b.address}", err)
+            self.assertIn(f"did not stop cleanly on {self.b.address} (exit code 1)", err)
         self.until_findings("name_nowhere", "name_unhealthy")
         self.assertFalse(self.entry()["disabled"]["stopped"])
         self.switch.unlink()
