@@ -162,7 +162,13 @@ class OtherPrograms(hosts.HostsTest):
         goose = self.until_one_goose(self.nodes)
         duck = next(it for it in self.nodes if it is not goose)
         self.set_address(duck)
-        self.hand_over_to(duck, goose)
+
+        def has_led():
+            # The duck steps down so quickly that `handover` can miss its term and exit with 75.
+            code, out, err = goose.command("handover", "--to", duck.status()["id"])
+            self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
+            return code == 0 or "this node is the goose" in duck.words()
+        harness.until("the duck has been the goose", has_led)
         return duck, goose
 
     def test_keep_their_address_because_a_node_with_the_same_vip_refuses_to_start(self):
