@@ -55,6 +55,16 @@ groups:
             The goose was started without the workload. Run `duckduckgoose status` to see what is
             missing.
 
+      # A slow start also makes a node unhealthy, and so does the minute after it has failed over.
+      - alert: DuckDuckGooseNodeUnhealthy
+        expr: max by (job, instance) (duckduckgoose_healthy) == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The workload of {{ $labels.job }} keeps failing on {{ $labels.instance }}"
+          description: "Run `duckduckgoose status` on {{ $labels.instance }} to find the cause."
+
       # Nodes are scraped at different times, so after a move every node might report 0 once.
       # Runners from older releases do not report whether their service is running. For those,
       # holding the service counts as running it.

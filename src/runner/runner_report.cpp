@@ -73,7 +73,9 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
   } else if (activity_of(facts.lease_source) == Activity::absent) {
     return no_program_text(facts);
   }
-  return facts.unit.trouble.empty() ? facts.driver.address_trouble() : facts.unit.trouble;
+  if (!facts.unit.trouble.empty()) return facts.unit.trouble;
+  std::string trouble = facts.driver.address_trouble();
+  return trouble.empty() ? supervisor.service().late_crash_text(now) : trouble;
 }
 
 /// Why --ready is keeping the service off this machine, as a clause. Empty: it is not.
@@ -99,8 +101,12 @@ supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
     return {stopping};
   supervise::Condition it = facts.driver.supervisor().condition(now);
   if (it.state == running && !is_program_working(facts)) return {starting};
-  if (it.state != running || !facts.waits_for_unit) return it;
-  return {starting, facts.settings.workload->unit + " is not active yet"};
+  if (it.state == running && facts.waits_for_unit)
+    it = {starting, facts.settings.workload->unit + " is not active yet"};
+  // The node shows the trouble only if there is no other reason, and a slow start would hide it.
+  std::string crashes = facts.driver.supervisor().service().late_crash_text(now);
+  if (it.state == starting && !crashes.empty()) it.why = std::move(crashes);
+  return it;
 }
 
 supervise::Condition without_lease(const RunnerFacts& facts, const std::string& trouble,

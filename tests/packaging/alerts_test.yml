@@ -210,6 +210,22 @@ tests:
               description: "Run `duckduckgoose status --name mail` on a to find the cause."
       - {eval_time: 32m, alertname: DuckDuckGooseNameTrouble, exp_alerts: *trouble_on_a}
 
+  - name: The goose's command starts slowly, and later keeps crashing.
+    interval: 30s
+    input_series:
+      - series: duckduckgoose_healthy{job="pond", instance="a"}
+        values: 1 0 0 0 0 1 0x9 1
+    alert_rule_test:
+      - {eval_time: 2m25s, alertname: DuckDuckGooseNodeUnhealthy}
+      - eval_time: 5m
+        alertname: DuckDuckGooseNodeUnhealthy
+        exp_alerts:
+          - exp_labels: {job: pond, instance: a, severity: warning}
+            exp_annotations:
+              summary: The workload of pond keeps failing on a
+              description: "Run `duckduckgoose status` on a to find the cause."
+      - {eval_time: 8m, alertname: DuckDuckGooseNodeUnhealthy}
+
   - name: The lease of one service lapses once.
     interval: 1m
     input_series:

@@ -314,6 +314,9 @@ Explanation explain_cause(const StatusInputs& inputs, Instant now) {
   } else if (const auto* aside = inputs.work.supervisor().stand_aside().recent_failover(now)) {
     add_own("this node will remain a duck for another " +
             wire::format_duration(aside->until - now) + " because " + aside->why());
+  } else if (const std::string crashes = inputs.work.supervisor().service().late_crash_text(now);
+             !crashes.empty()) {
+    add_own(crashes);
   }
   why.parts.summary = why.message;
   return why;

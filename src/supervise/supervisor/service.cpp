@@ -9,8 +9,7 @@ namespace duckduckgoose::supervise {
 
 namespace {
 
-/// After a run of this length, Service::keeps_crashing() forgets all earlier crashes.
-constexpr Duration long_run = std::chrono::minutes{2};
+constexpr Duration long_run = LateCrashes::long_run;
 
 // The log topics of the lines that recur while a service stays broken.
 constexpr const char* hook_starts = "on-goose starts";
@@ -37,6 +36,7 @@ Service::Service(const WorkloadSettings* workload)
 
 void Service::start(Step& step) {
   policy_.on_turn_start();
+  late_crashes_.reset();
   if (!is_warm_) bad_exits_ = short_runs_ = 0;
   step.out.status_changed = true;
   has_addresses_ = step.workload->programs.addresses.empty();
@@ -63,6 +63,11 @@ void Service::retry(Step& step) {
   policy_.on_stayed();
   const bool is_complete = state_.is(State::running) && is_command_running() && has_addresses_;
   if (!is_complete) step.wake_after(Timer::start, policy_.backoff());
+}
+
+void Service::on_moved(Instant now, GiveUpCause cause) {
+  policy_.on_moved();
+  if (cause == GiveUpCause::late_crashes) late_crashes_.on_moved(now);
 }
 
 void Service::stop(Step& step) {
@@ -223,6 +228,16 @@ bool Service::keeps_crashing(Instant now) const {
   return short_runs_ > 1 && policy_.uptime(now) < std::min(2 * last_uptime_, long_run);
 }
 
+std::string Service::late_crash_text(Instant now) const {
+  const Duration uptime = is_command_running() ? policy_.uptime(now) : Duration{0};
+  if (!is_active() || !late_crashes_.are_repeated(uptime)) return {};
+  return "the program keeps crashing (" + last_crash_text() + ")";
+}
+
+std::string Service::last_crash_text() const {
+  return last_exit_ + " after " + wire::format_duration(last_uptime_);
+}
+
 bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
   if (!crash_loop_text(now).empty()) return false;
   if (cause == GiveUpCause::hook_failed) return policy_.hook_gets_more_time();
@@ -263,10 +278,13 @@ void Service::restart_or_offer(Step& step, int exit_code) {
   const bool is_idle_unit = !step.workload->unit.empty() && bad_exits_ > 0;
   const bool is_crash_loop =
       policy_.on_command_exit(step.in.now, is_idle_unit ? exit_code::no : exit_code);
+  const bool should_move = late_crashes_.on_exit(step.in.now, last_uptime_, exit_code);
   if (step.workload->on_exit == OnExit::handover) {
     step.out.offer = exit_code == 0 ? GiveUpCause::command_ended : GiveUpCause::command_failed;
   } else if (is_crash_loop) {
     step.out.offer = GiveUpCause::crash_loop;
+  } else if (should_move) {
+    step.out.offer = GiveUpCause::late_crashes;
   } else {
     step.wake_after(Timer::start, policy_.backoff());
   }

@@ -6,6 +6,7 @@
 
 #include "names/runner_protocol.hpp"
 #include "supervise/supervisor/health_check.hpp"
+#include "supervise/supervisor/late_crashes.hpp"
 #include "supervise/supervisor/restart_policy.hpp"
 #include "supervise/supervisor/step.hpp"
 #include "wire/metrics.hpp"
@@ -59,7 +60,8 @@ struct ServiceStates {
 /// is revoked and stop() is called. Otherwise retry() is called.
 ///
 /// The command is not always restarted. With --on-exit `stop` or with --once, this process exits.
-/// With --on-exit `handover` or in a crash loop, an offer is made first.
+/// With --on-exit `handover`, in a crash loop or after repeated LateCrashes, an offer is made
+/// first.
 ///
 /// A warm command (--warm, also called a standby) can run in any state, and the state table treats
 /// its workload as having no command. If a warm command dies, the state does not change and no
@@ -79,6 +81,8 @@ class Service {
   /// Schedules the next start after a backoff, unless all parts are already running. Call it when
   /// no other machine has accepted the offer.
   void retry(Step& step);
+  /// Call it when another machine has accepted the offer.
+  void on_moved(Instant now, GiveUpCause cause);
   /// Cancels all pending starts and the health checks. Call it when the keeper or the
   /// KeeperFallback begins stopping the programs.
   void stop(Step& step);
@@ -125,13 +129,16 @@ class Service {
   /// lasted neither 2 minutes nor twice as long as the previous run. This also detects crashes that
   /// are too far apart for crash_loop_text().
   [[nodiscard]] bool keeps_crashing(Instant now) const;
+  /// A clause that reports the LateCrashes of the current turn. Empty: there is nothing to report.
+  [[nodiscard]] std::string late_crash_text(Instant now) const;
+  /// A clause on the last crash: "its command failed with exit code 1 after 20 s".
+  [[nodiscard]] std::string last_crash_text() const;
   /// True if the recent failure with this cause was a start timeout, and a longer attempt is in
   /// progress or still to come.
   [[nodiscard]] bool might_be_slow_start(GiveUpCause cause, Instant now) const;
   /// Whether the workload is starting, running or failing. Meaningful only while is_active().
   [[nodiscard]] Condition condition(Instant now, const WorkloadSettings& workload) const;
   [[nodiscard]] const HealthCheck& health() const { return health_; }
-  [[nodiscard]] RestartPolicy& restart_policy() { return policy_; }
 
   /// How often the command has started, and how often it has exited with each outcome.
   struct Counts {
@@ -154,6 +161,7 @@ class Service {
   bool has_addresses_ = false;
   bool is_warm_running_ = false;  ///< The warm command is running, regardless of `state_`.
   RestartPolicy policy_;
+  LateCrashes late_crashes_;
   HealthCheck health_;
   Counts counts_;
   /// The number of consecutive unexpected exits. Unlike the counts in `policy_`, this one is only

@@ -5,6 +5,16 @@
 
 namespace duckduckgoose::supervise {
 
+namespace {
+
+/// After late crashes, the machine can still run the work for a while, so it remains a spare. With
+/// a store, standing aside would also fail /healthz, and Kubernetes would restart the runner.
+Duration time_aside_after(GiveUpCause cause) {
+  return cause == GiveUpCause::late_crashes ? Duration{0} : StandAside::stand_aside_time;
+}
+
+}  // namespace
+
 ReleaseReason release_reason_of(GiveUpCause cause) {
   if (cause == GiveUpCause::command_ended) return ReleaseReason::handover;
   return cause == GiveUpCause::unhealthy ? ReleaseReason::unhealthy : ReleaseReason::command_failed;
@@ -17,22 +27,31 @@ std::string RecentFailure::why() const {
                              "its virtual IP was added to this machine by another program",
                              "its command exited",
                              "its command failed",
-                             "its command failed repeatedly"};
-  return texts.at(std::size_t(cause));
+                             "its command failed repeatedly",
+                             "the program kept crashing"};
+  const std::string text = texts.at(std::size_t(cause));
+  return last_crash.empty() ? text : text + " (" + last_crash + ")";
 }
 
-void StandAside::on_moved(Step& step, GiveUpCause cause) {
+void StandAside::on_moved(Step& step, GiveUpCause cause, std::string last_crash) {
   last_retry_ = {};
   if (cause == GiveUpCause::command_ended) return;
-  last_failover_ = {step.in.now + stand_aside_time, cause};
-  step.warn("aside",
-            step.phrases.stand_aside_phrase + " for 1 min, because " + last_failover_.why());
+  last_failover_ = {step.in.now + time_aside_after(cause), cause};
+  std::string outcome = step.phrases.stand_aside_phrase + " for 1 min";
+  if (cause == GiveUpCause::late_crashes) {
+    last_failover_.last_crash = std::move(last_crash);
+    outcome = "handing over to another machine";
+  }
+  step.warn("aside", outcome + ", because " + last_failover_.why());
   step.out.status_changed = true;
 }
 
 void StandAside::on_stayed(Step& step, GiveUpCause cause, bool is_restarting) {
   const RecentFailure failure{step.in.now + failure_memory_time, cause};
-  if (cause != GiveUpCause::command_ended) last_retry_ = failure;
+  // A remembered failure moves the work as soon as there is a spare, even if the command is
+  // running.
+  if (cause != GiveUpCause::command_ended && cause != GiveUpCause::late_crashes)
+    last_retry_ = failure;
   step.out.status_changed = true;
   std::string outcome = step.phrases.self + " is retrying even though " + failure.why();
   if (cause == GiveUpCause::unhealthy && !is_restarting) {
@@ -46,6 +65,12 @@ void StandAside::on_stayed(Step& step, GiveUpCause cause, bool is_restarting) {
 void StandAside::forget(GiveUpCause cause) {
   if (last_retry_.cause == cause) last_retry_ = {};
   if (last_failover_.cause == cause) last_failover_ = {};
+}
+
+RecentFailure StandAside::demotion() const {
+  RecentFailure failure = last_failover_;
+  if (failure.until != Instant{}) failure.until += demotion_time - time_aside_after(failure.cause);
+  return failure;
 }
 
 void StandAside::update(Step& step, bool is_blocked) {

@@ -14,6 +14,7 @@ namespace duckduckgoose::supervise {
 struct RecentFailure {
   Instant until;
   GiveUpCause cause{};
+  std::string last_crash{};  ///< Service::last_crash_text(), for GiveUpCause::late_crashes.
   [[nodiscard]] std::string why() const;  ///< The cause in words: "its health check failed".
 };
 
@@ -31,7 +32,8 @@ class StandAside {
   /// How long other machines are preferred after a failure has moved the work away from this one.
   static constexpr Duration demotion_time = std::chrono::minutes{10};
 
-  void on_moved(Step& step, GiveUpCause cause);
+  /// `last_crash`: see RecentFailure::last_crash.
+  void on_moved(Step& step, GiveUpCause cause, std::string last_crash);
   /// `is_restarting`: the command keeps exiting and being restarted, whatever the cause.
   void on_stayed(Step& step, GiveUpCause cause, bool is_restarting);
   /// Forgets a remembered failure with this cause, because the cause has gone away.
@@ -58,12 +60,7 @@ class StandAside {
 
   /// The last failure that moved the work away. Other machines are preferred until
   /// RecentFailure::until.
-  [[nodiscard]] RecentFailure demotion() const {
-    return {last_failover_.until == Instant{}
-                ? Instant{}
-                : last_failover_.until - stand_aside_time + demotion_time,
-            last_failover_.cause};
-  }
+  [[nodiscard]] RecentFailure demotion() const;
   /// True if the lease source has been told that this machine currently refuses a lease.
   [[nodiscard]] bool refuses_lease(Instant now) const { return now < announced_until_; }
 

@@ -96,6 +96,7 @@ enum class GiveUpCause : std::uint8_t {
   command_ended,   ///< The command succeeded, and --on-exit is `handover`.
   command_failed,  ///< The command failed, and --on-exit is `handover`.
   crash_loop,
+  late_crashes,  ///< See LateCrashes.
 };
 
 /// The actions that the driver performs after a step, in the order in which they are declared.

@@ -68,7 +68,8 @@ bool Supervisor::is_healthy(Instant now) const {
   const bool is_ill =
       failed_at && (!state_.is(State::idle) || now < *failed_at + StandAside::stand_aside_time);
   return !is_ill && !is_unkillable_ && !last_hook_.failure() && !last_hook_.is_interrupted() &&
-         stand_aside_.recent_failover(now) == nullptr && stand_aside_.recent_retry(now) == nullptr;
+         stand_aside_.recent_failover(now) == nullptr &&
+         stand_aside_.recent_retry(now) == nullptr && service_.late_crash_text(now).empty();
 }
 
 Condition Supervisor::condition(Instant now) const {
@@ -270,8 +271,8 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
   if (answer.is_taken) {
     const bool is_unhealthy = answer.cause == GiveUpCause::unhealthy;
     if (is_unhealthy && step.in.lease) unhealthy_token_ = step.in.lease->token;
-    service_.restart_policy().on_moved();
-    stand_aside_.on_moved(step, answer.cause);
+    service_.on_moved(step.in.now, answer.cause);
+    stand_aside_.on_moved(step, answer.cause, service_.last_crash_text());
   } else if (state_.is(State::active)) {
     const bool has_recovered =
         answer.cause == GiveUpCause::unhealthy && service_.health().is_passing();

@@ -111,8 +111,9 @@ class Supervisor {
     return workload_ != nullptr && workload_->programs.warm_stop_timeout;
   }
   /// False if the last health check or the last run of the on-duck hook failed, if a program has
-  /// survived SIGKILL, or if the work failed on this machine recently (StandAside). On an idle
-  /// machine, a failed check expires after StandAside::stand_aside_time.
+  /// survived SIGKILL, if the command keeps crashing (LateCrashes), or if the work failed on this
+  /// machine recently (StandAside). On an idle machine, a failed check expires after
+  /// StandAside::stand_aside_time.
   [[nodiscard]] bool is_healthy(Instant now) const;
   /// The workload's state, as shown to the user. Meaningful only while this machine holds the
   /// lease.

@@ -174,6 +174,21 @@ TEST_F(WorkOfGoose, fails_over_when_a_previously_stable_command_keeps_failing) {
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 40s));
 }
 
+TEST_F(WorkOfGoose, is_reported_and_then_moved_if_its_command_keeps_crashing_late) {
+  behaviour["command"] = [](const Program& it) {
+    return it.machine == 0 ? ends(false, 30s) : stays();
+  };
+  start(3, workload({"command"}, "", "", ""));
+  ASSERT_TRUE(cluster.run_until([this] { return starts["command"] == 3; }, 2min));
+  cluster.run_for(20s);
+  const wire::Status status = cluster.status(0);
+  EXPECT_FALSE(status.healthy);
+  EXPECT_EQ(wire::cause_parts_of(status).own,
+            "the program keeps crashing (its command failed with exit code 1 after 30 s)");
+  EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 11s));
+  EXPECT_TRUE(cluster.status(0).healthy);
+}
+
 TEST_F(WorkOfGoose, eventually_allows_a_slow_on_goose_hook_to_finish) {
   behaviour["up"] = [](const Program&) { return ends(true, 30s); };
   start(3, workload({}, "up", "", ""));

@@ -144,6 +144,110 @@ TEST_F(Supervised, unit_that_keeps_exiting_immediately_is_offered_to_other_machi
   EXPECT_EQ(succeeds_after(10ms), GiveUpCause::crash_loop);
 }
 
+/// A command that exits repeatedly. No other machine takes over unless a test says so.
+class LateCrash : public Supervised {
+ protected:
+  LateCrash() {
+    settings.programs.on_goose.clear();
+    settings.programs.health_check.clear();
+    supervisor = Supervisor{&settings, {}};
+    get_lease();
+    in.lease->until += 24h;
+    step(Timer::start);
+  }
+  /// Ends the current run. Returns true if that makes the supervisor offer the work.
+  bool exits_after(Duration uptime, int exit_code = 1) {
+    in.now += uptime;
+    offer = step(ProgramExited{.kind = ProgramKind::command, .exit_code = exit_code}).offer;
+    return offer.has_value();
+  }
+  /// Lets the command crash after each of these times. Returns an `o` for each crash that led to an
+  /// offer, and a dot for every other one.
+  std::string offers_after(const std::vector<Duration>& uptimes) {
+    std::string offers;
+    for (const Duration uptime : uptimes) {
+      offers += exits_after(uptime) ? 'o' : '.';
+      if (offer) step(Supervisor::OfferAnswered{.cause = *offer});
+      step(Timer::start);
+    }
+    return offers;
+  }
+  void begin_new_turn() {
+    step(keeper::WorkStopping{});
+    step(keeper::WorkEnded{});
+    EXPECT_TRUE(supervisor.is_healthy(in.now));
+    step(Supervisor::LeaseChanged{});
+    step(Timer::start);
+    ASSERT_EQ(state(), Service::State::running);
+  }
+
+  std::optional<GiveUpCause> offer;
+};
+
+TEST_F(LateCrash, offers_the_work_at_every_third_crash) {
+  EXPECT_EQ(offers_after({10s, 119s, 60s, 10s, 10s, 10s, 10s}), "..o..o.");
+}
+
+TEST_F(LateCrash, count_is_not_affected_by_early_crashes) {
+  EXPECT_EQ(offers_after({4s, 4s, 12s, 4s, 9s, 12s, 4s, 4s, 12s}), "........o");
+}
+
+TEST_F(LateCrash, count_is_reset_by_a_run_of_2_min) {
+  EXPECT_EQ(offers_after({12s, 12s, 12s, 12s, 12s, 2min, 12s, 12s, 12s}), "..o.....o");
+}
+
+TEST_F(LateCrash, count_is_reset_by_exit_code_0) {
+  offers_after({12s, 12s});
+  EXPECT_FALSE(exits_after(12s, 0));
+  step(Timer::start);
+  EXPECT_TRUE(supervisor.is_healthy(in.now));
+  EXPECT_EQ(offers_after({12s, 12s, 12s}), "..o");
+}
+
+TEST_F(LateCrash, count_is_reset_by_a_new_turn) {
+  offers_after({12s, 12s});
+  begin_new_turn();
+  EXPECT_EQ(offers_after({12s, 12s, 12s}), "..o");
+}
+
+TEST_F(LateCrash, is_still_reported_while_a_restart_is_pending_2_min_after_the_last_start) {
+  offers_after({12s});
+  exits_after(119s);
+  EXPECT_FALSE(supervisor.is_healthy(in.now + 2s));
+}
+
+TEST_F(LateCrash, refused_offer_changes_neither_the_state_nor_the_backoff) {
+  offers_after({12s, 12s});
+  ASSERT_TRUE(exits_after(12s));
+  const Effects effects = step(Supervisor::OfferAnswered{.cause = *offer});
+  EXPECT_EQ(effects.wake_at.at(std::size_t(Timer::start)), in.now + 1s);
+  step(Timer::start);
+  EXPECT_EQ(supervisor.condition(in.now).state, names::ServiceState::running);
+}
+
+TEST_F(LateCrash, moves_the_work_at_most_once_in_10_min) {
+  offers_after({12s, 12s});
+  ASSERT_TRUE(exits_after(12s));
+  step(Supervisor::OfferAnswered{.cause = *offer, .is_taken = true});
+  begin_new_turn();
+  EXPECT_EQ(offers_after({100s, 100s, 100s, 100s, 100s, 89s, 10s, 10s}), ".......o");
+}
+
+TEST_F(LateCrash, can_move_the_work_soon_after_a_move_for_another_reason) {
+  step(Supervisor::OfferAnswered{.cause = GiveUpCause::crash_loop, .is_taken = true});
+  in.now += 1min;
+  begin_new_turn();
+  EXPECT_EQ(offers_after({12s, 12s, 12s}), "..o");
+}
+
+TEST_F(LateCrash, is_reported_with_on_exit_handover_if_there_is_no_spare) {
+  settings.on_exit = OnExit::handover;
+  EXPECT_EQ(offers_after({12s, 12s}), "oo");
+  in.now += 11s;
+  step(Supervisor::LeaseChanged{});
+  EXPECT_FALSE(supervisor.is_healthy(in.now));
+}
+
 /// A workload that consists only of a health check, like HOLD=yes.
 class Checked : public Supervised {
  protected:
