@@ -30,6 +30,8 @@ class RunDirectory {
   static constexpr std::string_view failed_hook = "failed-hook";
   /// The note about the latest unit that was stopped while the service was meant to keep running.
   static constexpr std::string_view outside_stop = "outside-stop";
+  /// A clause on how a unit failed in the service's last run. Missing: no unit has failed.
+  static constexpr std::string_view unit_failure = "unit-failure";
   /// The subdirectory with the markers of oneshot units.
   static constexpr std::string_view oneshots = "oneshot";
   /// The socket on which the runner tells the guard whether its units can start.

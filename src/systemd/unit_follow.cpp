@@ -57,6 +57,17 @@ bool looks_stopped_on_request(const UnitProperties& unit) {
          property_of(unit, "ExecStart").contains("status=143");
 }
 
+/// How a unit has failed: "exit code 1", "result oom-kill". The main process has no exit code if
+/// another of the unit's commands has failed.
+std::string describe_result(const UnitProperties& unit) {
+  const std::string result = property_of(unit, "Result");
+  const auto status = leading_number(property_of(unit, "ExecMainStatus"));
+  if (status != 0 && result == "exit-code") return fmt::format("exit code {}", status);
+  if (status != 0 && (result == "signal" || result == "core-dump"))
+    return fmt::format("signal {}", status);
+  return "result " + result;
+}
+
 /// Drives a UnitGroup for follow_units(). If systemd hangs, the keeper kills the units.
 ///
 /// Each poll of systemd spawns a process, so this polls with backoff while a unit is starting or
@@ -76,6 +87,7 @@ class UnitFollower {
       if (!it.is_oneshot) perform(CgroupAction::thaw, it);
     }
     TurnLog{name_}.begin();
+    print_if_failed(os::RunDirectory{name_}.remove(os::RunDirectory::unit_failure));
     for (bool can_continue = apply(group_.begin()); can_continue;) {
       if (has_new_sigterm()) {
         backoff_ = unit_backoff_min;
@@ -221,7 +233,7 @@ class UnitFollower {
                                      report.oneshot_state == OneshotState::stopped;
     if (!group_.was_start_queued(unit) || has_stopped_cleanly) return {};
     const std::string result = property_of(state, "Result");
-    if (result != "success") return "failed with result " + result;
+    if (result != "success") return "failed with " + describe_result(state);
     const bool has_passed_all =
         is_guard_last(state) && TurnLog{name_}.has(TurnLog::start_permitted, units_[unit].id());
     if (group_.was_seen_started(unit) || has_passed_all || has_sigterm != 0) return {};
@@ -239,6 +251,8 @@ class UnitFollower {
       if (failure.empty()) continue;
       config::print_error(
           fmt::format("{0} {1}; see `systemctl status {0}`", units_[i].name, failure));
+      print_if_failed(os::RunDirectory{name_}.write(os::RunDirectory::unit_failure,
+                                                    units_[i].name + " " + failure));
       has_failed = true;
     }
     TurnLog{name_}.end();

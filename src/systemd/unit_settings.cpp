@@ -131,6 +131,9 @@ void add_units(std::span<const Unit> units, const config::Values& values,
   const os::RunDirectory directory{runner.name};
   runner.start_socket = directory.path(os::RunDirectory::start_socket);
   runner.active_socket = directory.path(os::RunDirectory::active_socket);
+  settings.read_unit_failure = [directory] {
+    return directory.read(os::RunDirectory::unit_failure);
+  };
   for (const Unit& it : units) {
     if (!it.is_oneshot) workload.containment.add_unit_cgroup(os::Cgroup::at(it.cgroup));
   }

@@ -131,7 +131,8 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
                       .keeper_responds = keeper.is_responsive(),
                       .keeper_is_silent = keeper.is_silent(),
                       .watchdog_has_killed = fallback_ && fallback_->has_killed(),
-                      .check_output = check_output_};
+                      .check_output = check_output_,
+                      .unit_failure = unit_failure_};
   const Effects effects = supervisor_.step(inputs, event);
   for (std::size_t i = 0; i < timer_count; ++i) {
     const auto& at = effects.wake_at.at(i);
@@ -298,6 +299,8 @@ void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
     check_output_ = take_check_output();
     note_redirect("DUCK_HEALTH", context_.workload->programs.health_check, check_output_);
   }
+  if (exit && exit->kind == keeper::ProgramKind::command && context_.workload->read_unit_failure)
+    unit_failure_ = context_.workload->read_unit_failure();
   if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
     if (!result->ok) vip_monitor_->poll_now();  // needed to determine the cause
     post(Supervisor::AddressResult{result->ok, vip_monitor_->has_local_conflict()});

@@ -130,6 +130,7 @@ class SupervisorDriver {
   std::string end_cause_;                 ///< The reason in the last keeper::BeginWork.
   std::optional<net::ReadWatch> check_watch_;  ///< Drains the output of a running health check.
   std::string check_output_;                   ///< See Inputs::check_output.
+  std::string unit_failure_;                   ///< See Inputs::unit_failure.
   /// The checks that have ever received a redirect, keyed by variable name. The value is true if
   /// the check's last run received one.
   std::map<std::string, bool> redirected_checks_;

@@ -205,7 +205,9 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
   step.out.status_changed = true;
   if (!is_bad) return;
   bad_exits_ = std::min(bad_exits_ + 1, RestartPolicy::failures_max);
-  if (!workload.unit.empty()) {
+  if (!step.in.unit_failure.empty()) {
+    last_exit_ = step.in.unit_failure;
+  } else if (!workload.unit.empty()) {
     last_exit_ = workload.unit + (exit.exit_code == 0 ? " exited immediately" : " failed");
   } else if (exit.exit_code != 0) {
     last_exit_ = "its command failed with " + os::describe_exit(exit.exit_code);

@@ -47,6 +47,8 @@ struct Inputs {
   bool keeper_is_silent = false;     ///< There is a keeper, but it is not responding.
   bool watchdog_has_killed = false;  ///< The watchdog thread has started killing all programs.
   std::string_view check_output{};   ///< The tail of the output of the last finished health check.
+  /// A clause on how a unit failed in the command's last run. Empty: that is unknown.
+  std::string_view unit_failure{};
 
   /// True if this machine holds a lease that has neither expired nor been revoked.
   [[nodiscard]] bool may_run() const { return lease && !lease->revocation && now < lease->until; }

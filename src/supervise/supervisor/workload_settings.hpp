@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,6 +51,8 @@ struct WorkloadSettings {
   std::vector<SettingWarning> warnings{};
   /// The systemd unit that the command starts and monitors, such as "nginx.service". Empty: none.
   std::string unit{};
+  /// Reads Inputs::unit_failure. Set only with a `unit`.
+  std::function<std::string()> read_unit_failure{};
   bool uses_store = false;  ///< The lease is a record in an external store.
   /// A clause on why no nftables rules guard the virtual IPs. Empty: they are guarded.
   std::string why_unguarded{};

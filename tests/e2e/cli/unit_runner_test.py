@@ -44,6 +44,13 @@ class Restart(UnitRunnerTest):
         self.until_state("starting")
 
 
+class Crash(UnitRunnerTest):
+    def test_status_says_how_the_unit_failed(self) -> None:
+        self.unit_is("failed", Result="oom-kill")
+        self.runner(self.goose.port)
+        self.until_surveyed("findings", "web.service failed with result oom-kill")
+
+
 class JobBesideUnit(UnitRunnerTest):
     def test_is_retried_if_it_fails_before_the_runner_sees_the_unit_stopping(self) -> None:
         self.unit_is("inactive")

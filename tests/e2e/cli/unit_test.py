@@ -150,6 +150,17 @@ class Follow(WithScript):
         self.on("show", f"rm on-show; kill {follow.process.pid}; exit 1")
         self.until_job("stop --no-block web.service")
 
+    def test_records_how_the_unit_failed_until_its_next_run(self) -> None:
+        for result, status, words in (("exit-code", 3, "exit code 3"), ("signal", 11, "signal 11"),
+                                      ("exit-code", 0, "result exit-code"),
+                                      ("oom-kill", 9, "result oom-kill")):
+            self.unit_is("failed", Result=result, ExecMainStatus=status)
+            self.start("follow").wait()
+            self.assertEqual((RUN / "unit-failure").read_text(), f"web.service failed with {words}")
+        self.unit_is("active")
+        self.goes_on(self.start("follow"))
+        self.assertFalse((RUN / "unit-failure").exists())
+
     def test_fails_if_the_unit_fails(self) -> None:
         self.unit_is("failed", Result="core-dump")
         self.assert_ends(self.start("follow"), harness.TRY_AGAIN,
