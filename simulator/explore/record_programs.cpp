@@ -11,6 +11,10 @@ void RecordPrograms::follow(const elector::LeaseElector& elector) {
   granter_.follow(elector, elector.until().has_value());
 }
 
+void RecordPrograms::steer(Instant now, elector::LeaseElector& elector) const {
+  if (stands_aside_) elector.set_wants_lease(granter_.wants_lease(now));
+}
+
 void RecordPrograms::request(std::size_t index, Instant now, elector::LeaseElector& elector,
                              bool is_missed) {
   Program& program = programs_[index];
@@ -19,7 +23,11 @@ void RecordPrograms::request(std::size_t index, Instant now, elector::LeaseElect
   if (program.until) request.is = names::ClaimState::runs;
   if (program.until && now >= *program.until)
     request = {.is = names::ClaimState::over, .blocks = true};
+  const bool was_open = granter_.is_open(now);
   const names::RunnerResponse response = granter_.on_request(now, hello, request);
+  if (response.token || (was_open && !granter_.is_open(now))) aside_until_ = {};
+  if (stands_aside_ && response.token && response.lasts == response.promise)
+    aside_until_ = now + response.lasts + delay() + elector::LibraryGranter::yield_time;
   if (is_missed) granter_.on_disconnect(hello.run);
   elector.set_granted_until(granter_.open_until());
   if (is_missed || !response.token || request.blocks) return;
@@ -47,6 +55,7 @@ std::uint64_t RecordPrograms::print(Instant now) const {
   Hasher print;
   print.add(left(lease.until), lease.is_active, lease.is_superseded, grant.token == lease.token);
   if (granter_.is_open(now)) print.add(grant.program[0], left(grant.open_until));
+  if (stands_aside_) print.add(left(aside_until_), granter_.wants_lease(now));
   for (const Program& it : programs_) {
     print.add(it.token == lease.token, it.until.has_value());
     if (it.until) print.add(left(*it.until + delay()));

@@ -15,11 +15,14 @@ namespace duckduckgoose::sim {
 class RecordPrograms {
  public:
   RecordPrograms() = default;
-  /// `ttl` is the sidecar's lease duration.
-  RecordPrograms(std::size_t count, Duration ttl) : ttl_{ttl}, programs_(count) {}
+  /// `ttl` is the sidecar's lease duration. `stands_aside`: see RecordWorld::stands_aside.
+  RecordPrograms(std::size_t count, Duration ttl, bool stands_aside)
+      : ttl_{ttl}, programs_(count), stands_aside_{stands_aside} {}
 
   /// Tells the granter that the elector might have changed.
   void follow(const elector::LeaseElector& elector);
+  /// Tells the elector whether to compete, if the world models that.
+  void steer(Instant now, elector::LeaseElector& elector) const;
   /// The sidecar has died, but its programs have not.
   void forget_grants() { granter_ = elector::LibraryGranter{ttl_}; }
   /// A program reports its state. `is_missed`: it disconnects without reading the response.
@@ -29,6 +32,8 @@ class RecordPrograms {
 
   /// The number of programs that might be working.
   [[nodiscard]] std::size_t working(Instant now) const;
+  /// True if a full grant has just expired without a confirmed stop, so it is the spares' turn.
+  [[nodiscard]] bool must_stand_aside(Instant now) const { return now < aside_until_; }
   /// True if a turn has begun whose token was not higher than all earlier ones.
   [[nodiscard]] bool has_reused_token() const { return has_reused_token_; }
   /// This object's part of the hash of a RecordState.
@@ -44,6 +49,8 @@ class RecordPrograms {
   Duration ttl_{};
   elector::LibraryGranter granter_{ttl_};
   std::vector<Program> programs_;
+  bool stands_aside_ = false;
+  Instant aside_until_{};  ///< Derived from the responses, without asking the granter.
   bool has_reused_token_ = false;
 };
 

@@ -94,7 +94,7 @@ RecordSearch::RecordSearch(const RecordWorld& world) : world_(world) {
       first.machines.push_back({.is_fast = (clocks >> place & 1U) != 0});
       static_cast<void>(make(first, Move::Kind::start, place));
     }
-    first.machines[0].programs = RecordPrograms{world.programs, wait_of(0)};
+    first.machines[0].programs = RecordPrograms{world.programs, wait_of(0), world.stands_aside};
     if (world.has_sidecars || world.programs > 0) {
       using Kind = Move::Kind;
       const Kind grant = world.has_sidecars ? Kind::hold : Kind::request;
@@ -162,6 +162,8 @@ void RecordSearch::try_move(const Next& from, Move::Kind kind, std::size_t place
   if (violation_) return;
   RecordState state = from.state;
   if (!make(state, kind, place)) return;
+  RecordMachine& sidecar = state.machines[0];
+  if (sidecar.claim) sidecar.programs.steer(state.now(0), *sidecar.claim);
   std::erase_if(state.writes,
                 [&state](const RecordWrite& it) { return !state.may_have(it.swap.version); });
   check(state);
@@ -258,7 +260,9 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       read(state, place, state.before);
       return true;
     case Move::Kind::write:
-      return write(state, place, *machine.claim);
+      if (!write(state, place, *machine.claim)) return false;
+      check_that_it_stands_aside(state, place);
+      return true;
     case Move::Kind::end:
       machine.claim->end_turn("ended");
       machine.programs.follow(*machine.claim);
@@ -352,6 +356,15 @@ void RecordSearch::check(const RecordState& state) {
   if (working > 0 && count > 0 && !state.runs(0))
     violate("grant", who + " has a turn while a program is working on n1", state);
   if (programs.has_reused_token()) violate("token", "two programs had the same token", state);
+}
+
+/// Checks the write that this machine has just sent against rule L3.
+void RecordSearch::check_that_it_stands_aside(const RecordState& state, std::size_t place) {
+  const RecordMachine& machine = state.machines[place];
+  const bool acquires = !machine.claim->until() && state.writes.back().swap.record.holder ==
+                                                       name_of_runner(place, machine.starts);
+  if (acquires && machine.programs.must_stand_aside(state.now(place)))
+    violate("aside", "n1 competes although its program has just abandoned a turn", state);
 }
 
 /// Checks liveness once the faults stop, with machine `off` staying dead. All processes that dead

@@ -89,6 +89,7 @@ class RecordSearch {
   }
 
   void check(const RecordState& state);
+  void check_that_it_stands_aside(const RecordState& state, std::size_t place);
   void check_that_a_command_runs(RecordState state, std::size_t off);
   void violate(std::string invariant, std::string what, const RecordState& state);
   [[nodiscard]] std::vector<Index> path_to_last() const;

@@ -121,6 +121,11 @@ const std::vector<RecordWorld>& record_worlds() {
        .limits = {.crashes = 1, .deletions = 1},
        .shows_old = true,
        .programs = 2},
+      {.name = "record_library_aside",
+       .waits = {2, 2},
+       .writes_max = 1,
+       .programs = 2,
+       .stands_aside = true},
       {.name = "record_three", .waits = {1, 1, 1}, .limits = {.crashes = 1, .handovers = 1}},
       {.name = "record_three_deleted", .waits = {1, 1, 1}, .limits = {.deletions = 1}},
   };

@@ -45,6 +45,8 @@ struct RecordWorld {
   /// The runners are sidecars that serve the library, and n1 has this many programs. The search
   /// starts after the first program has begun to work.
   std::size_t programs = 0;
+  /// n1 competes for the record only while its granter wants the lease (rule L3).
+  bool stands_aside = false;
 };
 [[nodiscard]] const std::vector<RecordWorld>& record_worlds();
 

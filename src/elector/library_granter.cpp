@@ -81,6 +81,13 @@ void LibraryGranter::confirm_stop(Instant now) {
     program->second.yields_until = now + yield_time;
 }
 
+/// A program that never confirms its stop has crashed or hung, and might do so in every turn on
+/// this machine. After a short grant, the store is to blame instead.
+Instant LibraryGranter::aside_until() const {
+  const bool is_abandoned = grant_.token != Token{} && !grant_.is_stop_confirmed;
+  return is_abandoned && !grant_.is_short ? grant_.open_until + yield_time : Instant{};
+}
+
 bool LibraryGranter::has_program(Instant now, bool is_waiting) const {
   return std::ranges::any_of(programs_, [&](const auto& it) {
     return it.second.is_waiting == is_waiting && now < it.second.asked_at + silence_max;
@@ -89,7 +96,7 @@ bool LibraryGranter::has_program(Instant now, bool is_waiting) const {
 
 bool LibraryGranter::wants_lease(Instant now) const {
   const auto yields = [now](const auto& it) { return now < it.second.yields_until; };
-  return has_program(now, true) && std::ranges::none_of(programs_, yields);
+  return has_program(now, true) && now >= aside_until() && std::ranges::none_of(programs_, yields);
 }
 
 std::optional<ReleaseReason> LibraryGranter::why_release(Instant now) const {
@@ -107,6 +114,7 @@ std::optional<Instant> LibraryGranter::deadline(Instant now) const {
   };
   consider(grant_.works_until);
   consider(grant_.open_until);
+  consider(aside_until());
   for (const auto& [id, program] : programs_) {
     consider(program.asked_at + silence_max);
     consider(program.yields_until);

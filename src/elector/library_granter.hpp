@@ -23,8 +23,8 @@ class LibraryGranter {
 
   /// A waiting program asks every 2 s. One that has been silent for this long might be frozen.
   static constexpr Duration silence_max = std::chrono::seconds{5};
-  /// How long the spares get to take a lease that a program has yielded. They poll every 2 s if the
-  /// store cannot be watched.
+  /// How long the spares get to take a lease that a program has yielded or abandoned. They poll
+  /// every 2 s if the store cannot be watched.
   static constexpr Duration yield_time = std::chrono::seconds{3};
 
   /// `ttl` is the lease duration.
@@ -92,6 +92,7 @@ class LibraryGranter {
 
   void note_request(Instant now, const ProgramId& program, const names::RunnerRequest& request);
   void confirm_stop(Instant now);
+  [[nodiscard]] Instant aside_until() const;
   [[nodiscard]] bool has_program(Instant now, bool is_waiting) const;
 
   Duration hold_max_;

@@ -222,9 +222,29 @@ TEST_F(LibrarySidecar, stands_aside_for_3_s_when_a_program_yields) {
 TEST_F(LibrarySidecar, waits_for_the_delay_of_a_program_that_disconnects) {
   first_leader().connection.reset();
   expect_state("failing", "disconnected without ending its turn");
-  expect_turn_after_grant(join(n1, 2));
+  expect_turn_after_grant(join(n2, 2));
   EXPECT_THAT(store.text(), HasSubstr("lost-its-program"));
   EXPECT_THAT(get(n1, n1, "/metrics").body, HasSubstr(R"(name_failures_total{name="mail"} 1)"));
+}
+
+TEST_F(LibrarySidecar, stands_aside_for_3_s_after_an_unconfirmed_stop) {
+  first_leader().connection.reset();
+  const Instant end = held_until;
+  Program& sibling = join(n1, 2);
+  EXPECT_FALSE(gets_turn(sibling, end + 3s - moment - cluster.world.now()));
+  EXPECT_EQ(holder(), "");
+  cluster.run_for(2 * moment);
+  EXPECT_EQ(holder(), "n1") << "expected the pause to end without another request";
+  EXPECT_TRUE(gets_turn(sibling));
+}
+
+TEST_F(LibrarySidecar, does_not_stand_aside_if_the_store_has_cut_the_last_grant_short) {
+  Program& leader = first_leader();
+  store.cut_off.insert(n1.machine);
+  while (renew(leader).lasts == 5s) cluster.run_for(100ms);
+  leader.connection.reset();
+  store.come_back();
+  expect_turn_after_grant(join(n1, 2), moment);
 }
 
 TEST_F(LibrarySidecar, does_not_claim_the_service_while_it_releases_the_lease) {
