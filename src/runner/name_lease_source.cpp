@@ -129,7 +129,7 @@ void NameLeaseSource::send_request() {
   if (!until || may_renew(now) || (now >= *until && has_unconfirmed_stop())) {
     names::RunnerRequest request = lease_state_.request(now);
     request.frees_vip = os::has_guarded_vips(settings_.workload->programs);
-    request.failed = has_lease() ? turn_.is_failing() : now < failed_until_;
+    request.failed = has_failed(now);
     request.link = carrier_;
     is_last_resort_ = request.is == names::ClaimState::waits && now < turn_.aside_until();
     request.last_resort = is_last_resort_;
@@ -309,12 +309,17 @@ void NameLeaseSource::report(const names::Report& report) {
   if (report != last_report_ && node_.send(report)) last_report_ = report;
 }
 
-/// A machine that has no lease reports the failure when it next asks for the name.
+bool NameLeaseSource::has_failed(Instant now) const {
+  return has_lease() ? turn_.is_failing() : now < failed_until_;
+}
+
+/// The release can be sent before this call, and a waiting runner does not poll.
 void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
-  const bool is_news = turn_.is_failing() != is_failing && has_lease();
+  const Instant now = net::Loop::now();
+  const bool had_failed = has_failed(now);
   turn_.set_failing(is_failing);
   failed_until_ = failed_until;
-  if (is_news && node_.is_connected()) send_request();
+  if (has_failed(now) != had_failed && node_.is_connected()) send_request();
 }
 
 void NameLeaseSource::set_carrier(names::CarrierState carrier) {

@@ -59,6 +59,8 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void on_new_lease(const names::RunnerResponse& response, Duration promise_before);
   [[nodiscard]] bool is_routine_renewal(const names::RunnerResponse& response) const;
   [[nodiscard]] bool may_renew(Instant now) const;
+  /// The value of names::RunnerRequest::failed.
+  [[nodiscard]] bool has_failed(Instant now) const;
   void send_request();
   void request_or_decline();
   void arm_timer();

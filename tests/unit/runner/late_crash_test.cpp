@@ -42,7 +42,7 @@ TEST_F(LateCrashReport, begins_at_the_second_crash_and_lasts_until_a_run_of_2_mi
 TEST_F(LateCrashReport, is_not_hidden_by_a_slow_start) {
   until_start(2);
   it.run_for(19s);
-  it.behaviours["check"] = {.runs_for = 1s};
+  it.behaviours["check"] = {.runs_for = 1ms, .exit_code = 1};
   until_start(3);
   EXPECT_EQ(it.report.state, names::ServiceState::starting);
   EXPECT_EQ(it.report.why, trouble);
@@ -116,7 +116,8 @@ TEST_P(LateCrashes, raise_the_alert_but_leave_the_probes_alone) {
   const std::string metrics = get("/metrics").body;
   EXPECT_THAT(metrics, HasSubstr(R"(name_healthy{name="web"} 0)"));
   EXPECT_THAT(metrics, HasSubstr(R"(name_running{name="web"} 1)"));
-  for (const char* const target : {"/healthz", "/readyz", "/names/web/running"})
+  const std::string for_balancers = GetParam() ? "/names/web/goose" : "/names/web/running";
+  for (const std::string& target : std::vector<std::string>{"/healthz", "/readyz", for_balancers})
     EXPECT_EQ(get(target).status, 200U) << target;
 }
 
@@ -141,6 +142,14 @@ TEST_P(LateCrashes, settle_during_a_shared_outage) {
   EXPECT_FALSE(service->command.runs_for) << "expected a start since the end of the outage";
   service->cluster.run_for(15min);
   EXPECT_EQ(service->starts.size(), starts);
+}
+
+TEST_P(LateCrashes, do_not_delay_the_return_if_the_spare_fails) {
+  begin(2);
+  until_starts(4);
+  service->runners.back()->keeper->take_signal(SIGTERM);
+  service->cluster.run_for(5s);
+  EXPECT_THAT(turns(), ElementsAre(0, 1, 0));
 }
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutStore, LateCrashes, ::testing::Bool());
