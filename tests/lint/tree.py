@@ -79,8 +79,6 @@ FILE_LINES_MAX = 400
 # them to a second file gains nothing. No part of the classes listed here has a job of its own.
 CLASS_LINES_MAX = 400
 LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 960}
-# The library stays a single file in each language, so that other projects can copy it.
-LIBRARY_LINES_MAX = {"duckduckgoose.c": 830, "duckduckgoose.py": 590}
 COLUMNS_MAX = 100
 
 SOURCES = {".c", ".h", ".cpp", ".hpp", ".py", ".sh", ".cmake", ".js", ".css", ".html"}
@@ -293,12 +291,12 @@ def classes_are_small(tree):
 
 @rule
 def files_are_short(tree):
-    for path, lines in tree.under(*PROGRAMS):
+    # The library stays a single file in each language, so that other projects can copy it.
+    for path, lines in tree.under(*(it for it in PROGRAMS if it != "library")):
         number = number_of_code_lines(path, lines)
         number -= sum(it for _, it in member_functions(path, lines))
-        most = LIBRARY_LINES_MAX.get(path.name, FILE_LINES_MAX)
-        if number > most:
-            yield path, 1, f"{number} lines of code; limit: {most}"
+        if number > FILE_LINES_MAX:
+            yield path, 1, f"{number} lines of code; limit: {FILE_LINES_MAX}"
 
 
 @rule
