@@ -338,6 +338,7 @@ struct ddg_election {
   int socket_fd;                         // The socket to the node, or -1 if not connected.
   int is_greeted;                        // The node's hello has arrived.
   int trouble;                           // The errno of ddg_why(), or 0 if there is none.
+  char refusal[message_max];             // The reason for EACCES, which a lapse must not replace.
   char runner[65];                       // The service of this program's runner, if it is another.
   int64_t retry_at;                      // When to try the next path if no hello has arrived.
   int64_t pause;                         // The backoff between connection attempts.
@@ -551,8 +552,8 @@ static void handle_message(ddg_election* e, int64_t now, const char* message) {
   e->next_path = 0;
   const char* const versions = value_of(message, "protocol");
   const int is_known = versions != NULL && *versions == '[' && strtol(versions + 1, NULL, 10) <= 1;
-  if (!is_known) strcpy(e->rules.why, "the duckduckgoose library is too old for the local node");
-  if (!is_known || copy_text(message, "refused", e->rules.why)) {
+  if (!is_known) strcpy(e->refusal, "the duckduckgoose library is too old for the local node");
+  if (!is_known || copy_text(message, "refused", e->refusal)) {
     e->trouble = EACCES;
     e->rules.must_notify = 1;
     disconnect(e, now + 5000 * MS);
@@ -941,6 +942,7 @@ size_t ddg_why(ddg_election* e, char* text, size_t size) {
   const char* why = "still acquiring the service; wait again with a non-zero timeout";
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
+  if (e->trouble == EACCES) why = e->refusal;
   const char* const warning =
       e->trouble == ENOTSUP && *why != '\0'
           ? " (the takeover delay does not apply under `run --warm` or with an old node)"

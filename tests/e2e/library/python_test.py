@@ -387,6 +387,17 @@ class Refusal(unittest.TestCase):
         warning, = log.output
         self.assertRegex(warning, "^WARNING:.* mail: user 1000 is not allowed; retrying$")
 
+    def test_refusal_of_a_leader_keeps_its_reason_after_the_lease_has_expired(self):
+        with self.assertLogs("duckduckgoose") as log:
+            with duckduckgoose.join("mail", self.node.path, kill=False) as mail:
+                with mail.wait(LIMIT) as turn:
+                    self.node.hello = self.node.hello | {"refused": "user 1000 is not allowed"}
+                    self.node.lines[-1].close()
+                    self.assertFalse(turn.sleep(LIMIT))
+                until("the wait logs a warning", lambda: mail.wait(0) or log.output)
+        warning, = log.output
+        self.assertRegex(warning, "^WARNING:.* mail: user 1000 is not allowed; retrying$")
+
     def test_missing_node_is_logged_once_and_wait_retries(self):
         self.node.close()
         results = []
