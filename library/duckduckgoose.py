@@ -207,8 +207,10 @@ class _TaskCall:
         self._hang_time = hang_time
         self._steady_since: Optional[float] = None
         self._thread = threading.get_ident()
-        greenlet = sys.modules.get("greenlet")
-        self._greenlet = greenlet.getcurrent() if greenlet else None
+        try:
+            self._greenlet = sys.modules["greenlet"].getcurrent()
+        except Exception:  # The module is not in use, or another thread is still importing it.
+            self._greenlet = None
 
     def end_piece(self) -> None:
         """Ends the piece in progress, and begins the next."""
@@ -222,15 +224,18 @@ class _TaskCall:
 
     def location(self) -> str:
         """Returns the line on which the task is waiting, followed by its stack."""
-        # sys._current_frames() does not include the green threads of gevent and eventlet.
-        top = getattr(self._greenlet, "gr_frame", None) or sys._current_frames().get(self._thread)
-        stack = traceback.StackSummary.extract(itertools.takewhile(
-            lambda it: it[0].f_code is not LeaderTask._call_task.__code__,
-            traceback.walk_stack(top) if top else ()))
-        if not stack:
-            return "an unknown line"
-        stack.reverse()
-        return f"{stack[0].filename}:{stack[0].lineno}\n{''.join(stack.format()).rstrip()}"
+        # Reading the source can import modules and call their loaders, which can raise anything.
+        with contextlib.suppress(Exception):
+            # sys._current_frames() does not include the green threads of gevent and eventlet.
+            top = (getattr(self._greenlet, "gr_frame", None)
+                   or sys._current_frames().get(self._thread))
+            stack = traceback.StackSummary.extract(itertools.takewhile(
+                lambda it: it[0].f_code is not LeaderTask._call_task.__code__,
+                traceback.walk_stack(top) if top else ()))
+            if stack:
+                stack.reverse()
+                return f"{stack[0].filename}:{stack[0].lineno}\n{''.join(stack.format()).rstrip()}"
+        return "an unknown line"
 
 
 class Turn:

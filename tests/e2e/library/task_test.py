@@ -302,6 +302,20 @@ class Task(LeadTest):
         self.assertTrue(self.logged("has spent 1000.0 s"))
         self.assert_nothing_was_reported()
 
+    def test_task_is_called_while_greenlet_is_half_imported(self):
+        self.enterContext(mock.patch.dict(sys.modules, greenlet=types.ModuleType("greenlet")))
+        self.start()
+        self.advance(20)
+        self.assertTrue(self.logged("self.outcomes.get()"))
+
+    def test_hang_is_logged_and_reported_even_if_the_source_cannot_be_read(self):
+        self.start()
+        with mock.patch("linecache.checkcache", side_effect=AttributeError):
+            self.advance(20)
+        self.assertTrue(self.logged("waiting at an unknown line"))
+        self.advance(40)
+        self.until_problem(HANG)
+
     def test_earlier_turn_does_not_hide_a_hang(self):
         self.start()
         earlier = self.turn
