@@ -47,7 +47,7 @@ import time
 import traceback
 import weakref
 from types import CodeType, FrameType
-from typing import AsyncIterator, Callable, Iterator, Optional, Union
+from typing import Any, AsyncIterator, Callable, Iterator, Optional, Union
 
 __version__ = "0.8.0"
 
@@ -128,6 +128,21 @@ class _Handle:
 def _logger() -> logging.Logger:
     """Creates the logger on first use, because logging.config disables loggers that exist."""
     return logging.getLogger("duckduckgoose")
+
+
+def _log(level: int, message: str, *arguments: object, exc_info: Any = None,
+         stacklevel: int = 1) -> None:
+    """Logs a line, and never raises an Exception. An application's filters, handlers and record
+    factory can raise one, for example because they expect the thread to be serving a request. That
+    would end lead()'s thread on every replica.
+    """
+    try:
+        _logger().log(level, message, *arguments, exc_info=exc_info, stacklevel=stacklevel + 1)
+    except Exception:
+        if level >= logging.WARNING:
+            with contextlib.suppress(Exception):  # Standard error can be closed or missing.
+                record = logging.LogRecord(__name__, level, "", 0, message, arguments, exc_info)
+                sys.stderr.write(logging.Formatter().format(record) + "\n")
 
 
 def _call(function: Callable[..., int], handle: Optional[_Handle], *arguments: object) -> int:
@@ -551,7 +566,7 @@ class Election:
 
     def _warn(self, message: str, *arguments: object) -> None:
         self._has_warned = True
-        _logger().warning(message, *arguments, stacklevel=2)
+        _log(logging.WARNING, message, *arguments, stacklevel=2)
 
     def wake(self) -> None:
         """Interrupts the wait() or `for` loop that is waiting for a turn, or else the next one.
@@ -772,10 +787,10 @@ class LeaderTask:
         end = time.monotonic() + self._stop_time
         while not self._has_ended:
             if time.monotonic() >= end:
-                _logger().warning(
-                    "service %s is still held, because its task did not return within %g s; raise "
-                    "takeover_delay, or check turn.goes_on() more often",
-                    self._election._name, self._stop_time)
+                _log(logging.WARNING,
+                     "service %s is still held, because its task did not return within %g s; raise "
+                     "takeover_delay, or check turn.goes_on() more often",
+                     self._election._name, self._stop_time)
                 return False
             time.sleep(0.005)
         return True
@@ -815,7 +830,7 @@ class LeaderTask:
             return turn
         message = "waiting for service %s: %s"
         if election.goose() or election._has_warned or election._is_in_memory:
-            _logger().info(message, election._name, election.why())
+            _log(logging.INFO, message, election._name, election.why())
         else:
             election._warn(message, election._name, election.why())
         return election.wait()
@@ -826,13 +841,13 @@ class LeaderTask:
         name, why = self._election._name, "an error interrupted it"
         try:
             with turn:
-                _logger().info("turn for service %s started with token %d", name, turn.token)
+                _log(logging.INFO, "turn for service %s started with token %d", name, turn.token)
                 why = self._work(turn)
         finally:
             # Logging can block, so first release the service and avoid being granted it again.
             if self._election._is_stopping:
                 self._election.close()
-            _logger().info("turn for service %s ended: %s", name, why)
+            _log(logging.INFO, "turn for service %s ended: %s", name, why)
 
     def _work(self, turn: Turn) -> str:
         """Calls the task until the turn must end, and returns the reason."""
@@ -858,7 +873,8 @@ class LeaderTask:
             if self._is_inherited():
                 raise
             self._monitor.end_call(call, type(error))
-            _logger().exception("the task for service %s failed", self._election._name)
+            _log(logging.ERROR, "the task for service %s failed", self._election._name,
+                 exc_info=sys.exc_info())
         else:
             if not self._is_inherited():
                 self._monitor.end_call(call, None)

@@ -7,6 +7,7 @@ import asyncio
 import concurrent.futures
 import ctypes
 import importlib.util
+import io
 import logging.handlers
 import pathlib
 import queue
@@ -129,9 +130,10 @@ class LeadTest(FakeNodeTest):
     def setUp(self):
         super().setUp()
         self.log = logging.handlers.BufferingHandler(sys.maxsize)
-        logger = logging.Logger("duckduckgoose")
-        logger.addHandler(self.log)
-        self.patch(_logger=lambda: logger)
+        logger = logging.getLogger("duckduckgoose")
+        self.addCleanup(logger.setLevel, logger.level)
+        logger.setLevel(logging.INFO)
+        self.enterContext(mock.patch.object(logger, "handlers", [self.log]))
 
     def patch(self, **values):
         self.enterContext(mock.patch.multiple(duckduckgoose, **values))
@@ -337,6 +339,32 @@ class Task(LeadTest):
             self.advance(19)
         self.assertEqual(self.logged("has spent"), [])
         self.assert_nothing_was_reported()
+
+    def break_logging(self):
+        """Returns what the module prints on standard error."""
+        self.addCleanup(logging.setLogRecordFactory, logging.getLogRecordFactory())
+        logging.setLogRecordFactory(mock.Mock(side_effect=LookupError("no request")))
+        return self.enterContext(mock.patch("sys.stderr", io.StringIO()))
+
+    def test_errors_and_warnings_go_to_standard_error_if_logging_raises(self):
+        printed = self.break_logging()
+        self.start()
+        self.fail_until_the_next_turn()
+        self.advance(20)
+        self.advance(40)
+        self.until_problem(HANG)
+        self.assertEqual(printed.getvalue().count("ValueError: secret"), 3)
+        self.assertRegex(printed.getvalue(), "(?s)failed 3 times in a row.*has spent 20.0 s")
+        self.assertNotRegex(printed.getvalue(), "no request|started with token")
+
+    def test_task_continues_if_neither_logging_nor_standard_error_works(self):
+        self.break_logging().close()
+        self.patch(_QUIET_WAIT=0)
+        self.fake.hello |= {"delays": False}  # The wait warns about this.
+        self.start()
+        self.fail_until_the_next_turn()
+        self.mail._stop_time = 0
+        self.assertFalse(self.mail.stop())
 
 
 class Processes(WorkersTest):
