@@ -130,14 +130,32 @@ def _logger() -> logging.Logger:
     return logging.getLogger("duckduckgoose")
 
 
-def _log(level: int, message: str, *arguments: object, exc_info: Any = None,
-         stacklevel: int = 1) -> None:
+def _routine_logger() -> logging.Logger:
+    """Returns the logger for the lines of an ordinary start. If those lines created _logger(), a
+    later call to logging.config would disable it, and hide the task's exceptions.
+    """
+    logger = logging.getLogger("duckduckgoose.turns")
+    logger.addFilter(_passes_parent)
+    return logger
+
+
+def _passes_parent(record: logging.LogRecord) -> bool:
+    """A logger inherits its parent's level and handlers, but not its filters or `disabled`."""
+    parent = logging.getLogger("duckduckgoose.turns").parent
+    if not parent or parent.name != "duckduckgoose":  # _logger() does not exist yet.
+        return True
+    return not parent.disabled and parent.filter(record)
+
+
+def _log(level: int, message: str, *arguments: object, is_routine: bool = False,
+         exc_info: Any = None, stacklevel: int = 1) -> None:
     """Logs a line, and never raises an Exception. An application's filters, handlers and record
     factory can raise one, for example because they expect the thread to be serving a request. That
     would end lead()'s thread on every replica.
     """
     try:
-        _logger().log(level, message, *arguments, exc_info=exc_info, stacklevel=stacklevel + 1)
+        logger = _routine_logger() if is_routine else _logger()
+        logger.log(level, message, *arguments, exc_info=exc_info, stacklevel=stacklevel + 1)
     except Exception:
         if level >= logging.WARNING:
             with contextlib.suppress(Exception):  # Standard error can be closed or missing.
@@ -828,11 +846,10 @@ class LeaderTask:
         turn = election.wait(None if self._is_inherited() else _QUIET_WAIT)
         if turn or election._is_stopping:
             return turn
-        message = "waiting for service %s: %s"
-        if election.goose() or election._has_warned or election._is_in_memory:
-            _log(logging.INFO, message, election._name, election.why())
-        else:
-            election._warn(message, election._name, election.why())
+        level = logging.INFO
+        if not (election.goose() or election._has_warned or election._is_in_memory):
+            level, election._has_warned = logging.WARNING, True
+        _log(level, "waiting for service %s: %s", election._name, election.why(), is_routine=True)
         return election.wait()
 
     def _take_turn(self) -> None:
@@ -841,13 +858,14 @@ class LeaderTask:
         name, why = self._election._name, "an error interrupted it"
         try:
             with turn:
-                _log(logging.INFO, "turn for service %s started with token %d", name, turn.token)
+                _log(logging.INFO, "turn for service %s started with token %d", name, turn.token,
+                     is_routine=True)
                 why = self._work(turn)
         finally:
             # Logging can block, so first release the service and avoid being granted it again.
             if self._election._is_stopping:
                 self._election.close()
-            _log(logging.INFO, "turn for service %s ended: %s", name, why)
+            _log(logging.INFO, "turn for service %s ended: %s", name, why, is_routine=True)
 
     def _work(self, turn: Turn) -> str:
         """Calls the task until the turn must end, and returns the reason."""

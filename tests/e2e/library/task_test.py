@@ -178,6 +178,15 @@ class Waits(LeadTest):
         self.lead(print, 1000, where="memory")
         self.assertEqual(self.until_logged("waiting").levelname, "INFO")
 
+    def test_silenced_logger_also_silences_the_routine_lines(self):
+        for silence in {"disabled": True}, {"filters": [lambda _: False]}:
+            with self.subTest(silence), mock.patch.multiple(duckduckgoose._logger(), **silence):
+                calls = queue.Queue()
+                self.lead(calls.put, 1000, where="memory", stop_time=LIMIT)
+                calls.get(timeout=LIMIT)
+                self.assertTrue(self.mail.stop())
+                self.assertEqual(self.log.buffer, [])
+
 
 class Task(LeadTest):
     """The test decides when each call ends, and advances the module's clock."""
@@ -400,6 +409,21 @@ class Processes(WorkersTest):
                 where="memory")
             while tokens.get() == 1:
                 pass"""))
+
+    def test_exception_is_logged_if_logging_is_configured_after_the_routine_lines(self):
+        self.assertIn("ZeroDivisionError", self.output_of("""
+            import duckduckgoose, logging.config, logging.handlers, queue
+            duckduckgoose._QUIET_WAIT, lines, divisors = 0, queue.Queue(), queue.Queue()
+            logging.basicConfig(level="INFO", handlers=[logging.handlers.QueueHandler(lines)])
+            holder = duckduckgoose.join("mail", "memory").wait()
+            duckduckgoose.lead("mail", lambda turn: (lines.put("call"), 1 / divisors.get()), 1000,
+                               where="memory", stop_time=1000)
+            assert "waiting" in lines.get().msg
+            holder.stopped()
+            assert "started" in lines.get().msg and lines.get() == "call"
+            logging.config.dictConfig({"version": 1, "root": {"handlers": ["all"]},
+                                       "handlers": {"all": {"class": "logging.StreamHandler"}}})
+            divisors.put(0)"""))
 
     @unittest.skipUnless(importlib.util.find_spec("eventlet"), "there is no eventlet")
     def test_warning_shows_where_a_green_thread_is_waiting(self):
