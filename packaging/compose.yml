@@ -45,8 +45,10 @@ x-replica: &replica
       crashed=$$DUCK_DATA/application-crashed priority=
       [ -s "$$crashed" ] && priority=--priority=50 && true >"$$crashed"
 
-      error= stopping=
+      application= error= stopping=
       trap stopping=yes TERM INT
+      # Forward the signals that reload an application. They would otherwise kill this shell, and the container with it.
+      for signal in HUP USR1 USR2; do trap "kill -s $$signal \$$application 2>/dev/null" $$signal; done
       start_node; start_runner
       "$$@" & application=$$!
       # sh cannot wait for the first of several processes, so poll. A node must be back before the lease expires.
@@ -58,7 +60,7 @@ x-replica: &replica
       [ -n "$$stopping" ] || echo yes >"$$crashed"
 
       # The application needs the runner and the node to finish its batch, and the runner needs the node to hand over.
-      trap '' TERM INT
+      trap '' TERM INT HUP USR1 USR2
       stop $$application; code=$$?
       stop $$runner
       sleep 1  # The node can hand over only after the last hold has expired. Otherwise, the lease must expire.

@@ -14,10 +14,11 @@ import time
 from tests.support import ROOT, harness, processes
 
 HOLD_S = 0.5  # As in examples/http/.
-# Keeps serving after SIGTERM, until SIGUSR1 makes it exit.
+FORWARDED = signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2
+# Keeps serving after SIGTERM, until SIGALRM makes it exit.
 APPLICATION = """
 import http.server, os, signal, sys, threading
-signals = {signal.SIGTERM, signal.SIGUSR1}
+signals = {signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2, signal.SIGALRM}
 signal.pthread_sigmask(signal.SIG_BLOCK, signals)
 class Health(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
@@ -26,12 +27,12 @@ class Health(http.server.BaseHTTPRequestHandler):
 server = http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Health)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 os.write(1, f"application {os.getpid()} got {sys.argv[2:]}\\n".encode())
-while signal.sigwait(signals) == signal.SIGTERM:
-    os.write(1, b"application got SIGTERM\\n")
+while (it := signal.sigwait(signals)) != signal.SIGALRM:
+    os.write(1, f"application got {it.name}\\n".encode())
 os._exit(7)
 """
 # Passes the checks, and exits on SIGTERM.
-SERVER = sys.executable, "-c", APPLICATION.replace("signal.SIGTERM", "signal.SIGUSR2"), "8080"
+SERVER = sys.executable, "-c", APPLICATION.replace("signal.SIGTERM, ", ""), "8080"
 
 
 class Container(harness.Node):
@@ -106,9 +107,10 @@ class Script(harness.ClusterTest):
         runner, node = self.suspend("ddg-runner"), self.suspend("ddg-node")
         self.container.signal(signal.SIGTERM)
         self.assert_says(self.container, "application got SIGTERM")
-        self.container.signal(signal.SIGTERM)  # This must not interrupt the script's wait.
+        for it in signal.SIGTERM, *FORWARDED:  # These must not interrupt the script's wait.
+            self.container.signal(it)
         self.assertFalse(self.has_sigterm(runner), "expected the application to stop first")
-        os.kill(application, signal.SIGUSR1)
+        os.kill(application, signal.SIGALRM)
         harness.until("the runner has been sent SIGTERM", lambda: self.has_sigterm(runner))
         self.assertFalse(self.has_sigterm(node), "expected the runner to stop before the node")
         resumed = time.monotonic()
@@ -119,8 +121,18 @@ class Script(harness.ClusterTest):
         os.kill(node, signal.SIGCONT)
         self.assert_exits(7)
 
+    def test_reload_signals_reach_the_application_and_stop_nothing(self):
+        application = self.start_application()
+        for it in FORWARDED:
+            self.container.signal(it)
+            self.assert_says(self.container, f"application got {it.name}")
+        harness.until("the service is running", self.container.serves_mail)
+        self.assertNotIn("application got SIGTERM", self.container.words())
+        os.kill(application, signal.SIGALRM)
+        self.assert_exits(7)
+
     def test_application_that_exits_stops_the_container(self):
-        os.kill(self.start_application(), signal.SIGUSR1)
+        os.kill(self.start_application(), signal.SIGALRM)
         self.assert_exits(7)
 
     def test_replica_has_a_lower_priority_after_a_crash_until_it_stops_cleanly(self):
