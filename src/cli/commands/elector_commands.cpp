@@ -121,19 +121,45 @@ Expected<elector::CompareAndSwap> handover_write(const elector::ReadResult& read
   return swap;
 }
 
+/// Returns the next record after `before`. Every write makes the spares wait for a whole lease
+/// again, so a request to a dead holder would delay the failover. A live holder renews ten times
+/// per lease duration.
+Expected<elector::ReadResult> await_renewal(StoreClient& store, const elector::ReadResult& before) {
+  const Instant end = net::Loop::now() + before.record->ttl / 5;
+  for (bool is_last = false; !is_last;) {
+    std::this_thread::sleep_for(read_interval);
+    is_last = net::Loop::now() >= end;
+    auto now = store.read();
+    if (!now || now->record != before.record) return now;
+  }
+  return refuse(exit_code::try_again,
+                "cannot move {0} from {1}: {1} is not renewing its lease; any spare takes over "
+                "when the lease expires",
+                store.name(), machine_in(before));
+}
+
 /// Asks the holder to hand over, and waits until another machine holds the record. `to` is a
-/// machine or elector::any_machine. `waits_for_stop`: once there is a successor, the holder gets
-/// one lease duration on top of `timeout` to finish its work.
+/// machine or elector::any_machine. `is_patient`: the holder must renew its lease before it is
+/// asked, and once there is a successor, it gets one lease duration to finish its work. Both waits
+/// are on top of `timeout`.
 Expected<std::string> hand_over(StoreClient& store, const std::string& to, Duration timeout,
-                                bool waits_for_stop) {
-  const Instant began = net::Loop::now();
+                                bool is_patient) {
+  Instant began = net::Loop::now();
   const std::string& name = store.name();
   const auto before = store.read();
   if (!before) return std::unexpected(before.error());
   const std::string from = machine_in(*before);
   if (from.empty()) return refuse(exit_code::no, "cannot hand over: " + record_text(name, *before));
   if (from == to) return name + " is on " + to + " already; nothing to do";
-  auto now = before;
+  // Such a record is only our summary of a Lease. Writing it back could change the holder's name.
+  if (before->record->nonce == 0) {
+    return refuse(exit_code::no,
+                  "cannot move {0} from {1}: its lease was written by another elector, such as "
+                  "client-go, which cannot hand over; stop {1} instead",
+                  name, from);
+  }
+  auto now = is_patient ? await_renewal(store, *before) : before;
+  if (is_patient) began = net::Loop::now();
   bool has_begun_to_stop = false;
   for (bool is_asked = false; net::Loop::now() < began + timeout; now = store.read()) {
     if (!now) return std::unexpected(now.error());
@@ -152,7 +178,7 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     }
     if (!has_begun_to_stop && machine == from && !now->record->successor.empty()) {
       has_begun_to_stop = true;
-      if (waits_for_stop) timeout += now->record->ttl;
+      if (is_patient) timeout += now->record->ttl;
     }
     if (is_over && (to == elector::any_machine || machine == to)) {
       return fmt::format("{} is on {}", name, machine);

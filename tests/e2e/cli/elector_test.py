@@ -104,6 +104,16 @@ class ElectorTest(RunTest):
                             "if its on-duck hook failed")
         self.started(2)
 
+    def test_handover_writes_to_the_record_of_a_dead_holder_only_with_a_timeout(self):
+        self.store.record = record = "holder=dead.1,token=7,wait_ms=5000,nonce=0000000000000001"
+        handover = "handover", "--elector", self.store.elector, "--name", "mail"
+        self.assert_refused(harness.call(*handover), harness.TRY_AGAIN,
+                            "dead is not renewing its lease", "when the lease expires")
+        self.assertEqual(self.store.record, record)
+        self.assert_refused(harness.call(*handover, "--timeout", "3s"), harness.TRY_AGAIN,
+                            "did not finish")
+        self.assertIn("asks=any", self.store.record)
+
     def test_keeper_releases_a_dead_runners_lease_once_the_store_is_back(self):
         first, _, _ = self.two(2 * LEASE)
         self.store.is_away = True

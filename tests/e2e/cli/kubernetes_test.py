@@ -87,6 +87,15 @@ class LeaseTest(PodTest):
             self.started(number)
             first = second
 
+    def test_handover_does_not_write_to_the_lease_of_another_elector(self):
+        self.api.put(LEASE, {"spec": {"holderIdentity": "old_" + 70 * "1",
+                                      "leaseDurationSeconds": 15}})
+        for options in [], ["--timeout", "1s"]:
+            answer = harness.call("handover", "--elector", "kubernetes:mail", *options,
+                                  env=harness.environment(**self.api.variables))
+            self.assert_refused(answer, 1, "another elector")
+        self.assertEqual({it[1] for it in self.api.requests}, {"GET"})
+
     def test_connection_is_reused_until_it_stops_responding(self):
         runner, command = self.start_holder()
         self.until_requests("PATCH", LEASE, 1)
