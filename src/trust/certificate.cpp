@@ -66,9 +66,12 @@ Certificate draft(const Key& key, const std::string& holder) {
   ensure(ASN1_TIME_set_string_X509(X509_getm_notBefore(made.get()), "19700101000000Z") == 1 &&
          ASN1_TIME_set_string_X509(X509_getm_notAfter(made.get()), "99991231235959Z") == 1);
   const std::vector<std::uint8_t> name{holder.begin(), holder.end()};
-  ensure(X509_NAME_add_entry_by_NID(X509_get_subject_name(made.get()), NID_commonName,
-                                    MBSTRING_UTF8, name.data(), static_cast<int>(name.size()), -1,
-                                    0) == 1);
+  // OpenSSL 4 does not allow changing a certificate's name in place.
+  const Owned<X509_NAME, X509_NAME_free> subject{X509_NAME_new()};
+  ensure(subject &&
+         X509_NAME_add_entry_by_NID(subject.get(), NID_commonName, MBSTRING_UTF8, name.data(),
+                                    static_cast<int>(name.size()), -1, 0) == 1);
+  ensure(X509_set_subject_name(made.get(), subject.get()) == 1);
   ensure(X509_set_pubkey(made.get(), key.get()) == 1);
   return made;
 }
