@@ -12,3 +12,10 @@ mark_as_advanced(DDG_ZLIB DDG_ZSTD)
 if(OPENSSL_VERSION VERSION_GREATER_EQUAL 3.2 AND DDG_ZLIB AND DDG_ZSTD)
   target_link_libraries(ddg_trust PRIVATE z zstd)
 endif()
+
+# Ubuntu 26.04's libcrypto.a needs this library. It adds nothing to a binary that does not use it.
+find_library(DDG_JITTERENTROPY libjitterentropy.a)
+mark_as_advanced(DDG_JITTERENTROPY)
+if(DDG_JITTERENTROPY)
+  target_link_libraries(ddg_trust PRIVATE ${DDG_JITTERENTROPY})
+endif()
