@@ -36,7 +36,14 @@ check REPORT_AFTER "$patience" '[0-9]{1,9}' "a whole number of seconds without a
 check DUCK_PORT "$port" '0*[1-9][0-9]{0,4}' "a port number, such as 4001"
 
 now() { cut -d. -f1 /proc/uptime; }
-call() { timeout -s KILL "$limit" sh -c "$1"; }
+# timeout(1) leads a process group, but the one from uutils, as in Ubuntu 26.04, kills only its own
+# child. Any other process would keep the output pipe open, or change the route much later.
+call() {
+  timeout -s KILL "$limit" sh -c "$1" &
+  wait $! && return
+  kill -KILL "-$!" 2>/dev/null
+  return 1
+}
 
 # Failing would stop or move the service, which does not help while the API is down. Instead, start
 # a runner for a second service that is never ready, so that `status --all` and the alerts report it

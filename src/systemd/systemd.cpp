@@ -68,7 +68,10 @@ SystemctlResult systemctl(const std::string& args, int seconds) {
   reply.is_ok = is_whole && status == 0;
   const int signal =
       WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - exit_code::signalled;
-  reply.has_timed_out = signal == SIGKILL;  // timeout(1) kills its whole process group
+  // GNU's timeout(1) kills itself along with its process group, whereas the one from uutils exits.
+  constexpr int timed_out = 124;
+  reply.has_timed_out =
+      signal == SIGKILL || (WIFEXITED(status) && WEXITSTATUS(status) == timed_out);
   reply.was_interrupted = signal == SIGTERM;
   return reply;
 }

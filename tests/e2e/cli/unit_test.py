@@ -177,6 +177,10 @@ class Follow(WithScript):
         self.assert_ends(follow, harness.TRY_AGAIN, "` failed: Unit web.socket is masked.")
         self.assertNotIn("is not responding", follow.words())
 
+    def test_recognises_the_exit_code_of_the_timeout_from_uutils(self) -> None:
+        self.on("start", "exit 124")  # timeout(1) passes this on.
+        self.assert_ends(self.start("follow"), harness.TRY_AGAIN, "systemd is not responding")
+
     def test_exits_while_systemd_is_unresponsive_only_if_the_cgroup_is_empty(self) -> None:
         self.group_has(7)
         self.on("show", "echo - - show >>calls; exit 1")

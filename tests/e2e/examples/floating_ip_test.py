@@ -8,9 +8,11 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import unittest
 
 from tests.support import ROOT, harness
+from tests.support.processes import alive
 from tests.support.runner_fixture import RunnersTest
 
 SCRIPT = ROOT / "examples/floating-ip.sh"
@@ -21,6 +23,16 @@ WHERE = 'cd "$API" && echo "$HERE" >>lookups && [ ! -e down ] && cat route'
 ROUTE = """cd "$API" && echo "$HERE" >>requests && [ ! -e down ] || exit
     [ ! -e slow ] || exec sleep 1000
     echo "$HERE" >"new-$HERE" && mv "new-$HERE" route"""
+
+# Like timeout(1) from uutils, this leads a process group, but kills only its own child.
+UUTILS_TIMEOUT = f"""#!{sys.executable}
+import os, subprocess, sys
+os.setpgid(0, 0)
+try:
+    sys.exit(subprocess.call(sys.argv[4:], timeout=float(sys.argv[3])))
+except subprocess.TimeoutExpired:
+    sys.exit(124)
+"""
 
 
 class FloatingIp(RunnersTest):
@@ -130,6 +142,24 @@ class FloatingIp(RunnersTest):
         self.until_findings()
         self.assertEqual(self.until_active(self.a), token)
         self.assertEqual(self.read("requests"), ["a"])
+
+
+class Timeout(harness.ClusterTest):
+    def test_hung_call_is_killed_even_if_timeout_kills_only_its_child(self):
+        folder = pathlib.Path(self.folder)
+        (folder / "timeout").write_text(UUTILS_TIMEOUT)
+        (folder / "timeout").chmod(0o755)
+        # The first lookup hangs in a grandchild of timeout. The second one ends the script.
+        where = """cd "$API"; [ ! -e pid ] || exec kill "$(cat script)"
+            sleep 1000 & echo $! >pid; wait"""
+        script = self.node().start_as(
+            ["sh", "-c", 'echo $$ >"$API/script"; exec "$@"', "sh", SCRIPT, "a", where, "true"],
+            PATH=f"{folder}:{os.environ['PATH']}", API=folder, DUCK_NAME="web", POLL_INTERVAL=0.2,
+            CALL_TIMEOUT=1)
+        self.assert_says(script, "cannot look up the route of web; retrying")
+        script.wait()
+        hung = int((folder / "pid").read_text())
+        harness.until("the hung lookup is dead", lambda: not alive(hung))
 
 
 class Usage(unittest.TestCase):
