@@ -14,8 +14,8 @@ namespace duckduckgoose::trust {
 namespace {
 
 constexpr std::size_t file_bytes_max = 64 * 1024;
-/// If a service's secret file is missing, the service receives this prefix followed by the path,
-/// instead of a secret.
+/// If systemd does not load a service's secret file, the service receives this prefix followed by
+/// the path, instead of a secret.
 constexpr std::string_view missing = "missing ";
 
 std::string advice(int error, const std::string& path) {
@@ -34,6 +34,17 @@ std::string advice(int error, const std::string& path) {
 std::unexpected<std::string> failed(const std::string& what, const std::string& path, int error) {
   return std::unexpected("cannot " + what + " the secret file " + path + ": " +
                          std::generic_category().message(error) + advice(error, path));
+}
+
+/// The error for a node that has received `missing` in place of the file at `path`.
+std::unexpected<std::string> not_passed_on(const std::string& path) {
+  const bool exists = access(path.c_str(), F_OK) == 0;
+  if (!exists && errno != EACCES) return failed("read", path, ENOENT);
+  return std::unexpected(
+      "cannot read the secret file " + path +
+      (exists ? ": it exists, but" : ": it is missing, or") +
+      " systemd did not pass it on; if a drop-in clears LoadCredential=, as in LXC and Incus, "
+      "restore that line (see \"LXC and Incus\" in docs/install.md)");
 }
 
 }  // namespace
@@ -79,7 +90,7 @@ std::expected<SecretFile, std::string> read_secret_file(const std::string& path)
     size += static_cast<std::size_t>(got);
   }
   text.resize(size);
-  if (text.starts_with(missing)) return failed("read", text.substr(missing.size()), ENOENT);
+  if (text.starts_with(missing)) return not_passed_on(text.substr(missing.size()));
   const bool is_owner = found.st_uid == geteuid();
   const bool belongs_to_others = found.st_uid != 0 && !is_owner;
   // In Kubernetes root owns the file, so other users can read it only through its group.

@@ -67,6 +67,16 @@ class Node(SecretTest):
             node.start(DUCK_SECRET_FILE=self.secret)
             self.assert_ends(node, harness.CONFIGURATION, self.secret, why)
 
+    def test_says_whether_a_secret_that_systemd_did_not_pass_on_exists(self):
+        installed = pathlib.Path(self.folder, "installed")
+        self.secret.write_text(f"missing {installed}")  # SetCredential= in the node's unit
+        node = self.node().start(CREDENTIALS_DIRECTORY=self.folder)
+        self.assert_ends(node, harness.CONFIGURATION, f"{installed}: No such file")
+        installed.touch()
+        node.start(CREDENTIALS_DIRECTORY=self.folder)
+        self.assert_ends(node, harness.CONFIGURATION, "it exists, but systemd did not pass it on",
+                         "LoadCredential=")
+
     def test_does_not_log_a_secret_given_in_place_of_its_path(self):
         secret = self.secret.read_text().strip()
         for text in (secret, f'"{secret}"', f"{secret}\r", f" {secret} "):
