@@ -49,7 +49,11 @@ std::optional<std::string> why_group_refuses(const net::LocalConnection& socket,
              ", and create that group with `groupadd --system duckduckgoose-apps`; in a container, "
              "run the program as the node's user instead";
     }
-    if (!is_unmapped(*group)) return why;
+    if (!is_unmapped(*group)) {
+      return why +
+             "; if the program changes its own user, as uWSGI and gunicorn can, also run `usermod "
+             "--append --groups duckduckgoose-apps USER`, and give gunicorn --initgroups";
+    }
     return why +
            "; the node's sandbox also hides that group, so enable and restart the node's unit, or "
            "set PrivateUsers=no in it if you have customised it";

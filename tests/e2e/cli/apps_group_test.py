@@ -54,6 +54,7 @@ class Members(GroupTest):
         self.assertEqual(self.refusal(*range(1, 2000), APPS), "")
         self.assertEqual(self.refusal(primary=APPS, name="report"), "")
         self.assertIn(ADVICE, self.refusal())
+        self.assertIn("usermod --append --groups duckduckgoose-apps", self.refusal())
         self.assertNotIn("PrivateUsers", self.refusal())
 
     def test_status_has_a_note_about_the_latest_refusal_until_the_refusals_stop(self):
