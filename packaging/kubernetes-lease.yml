@@ -12,7 +12,10 @@ spec:
   replicas: 2
   selector: {matchLabels: {app: mail}}
   template:
-    metadata: {labels: {app: mail}}
+    metadata:
+      labels: {app: mail}
+      # Otherwise the cluster autoscaler never removes this pod's machine.
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "program,run"}
     spec:
       serviceAccountName: mail
       # Stopping takes up to 8 s (DUCK_STOP_TIMEOUT), and releasing the Lease up to 3 s more. If the pod is

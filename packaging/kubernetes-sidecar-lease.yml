@@ -18,7 +18,10 @@ spec:
   replicas: 3
   selector: {matchLabels: {app: mail}}
   template:
-    metadata: {labels: {app: mail}}
+    metadata:
+      labels: {app: mail}
+      # Otherwise the cluster autoscaler never removes this pod's machine.
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "duckduckgoose"}
     spec:
       serviceAccountName: mail
       # Must cover your longest call (WORK_MS) or whole batch, and the rest of your application's shutdown.

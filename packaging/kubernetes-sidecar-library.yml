@@ -18,7 +18,10 @@ spec:
   replicas: 3
   selector: {matchLabels: {app: mail}}
   template:
-    metadata: {labels: {app: mail}}
+    metadata:
+      labels: {app: mail}
+      # Otherwise the cluster autoscaler never removes this pod's machine.
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "duckduckgoose"}
     spec:
       serviceAccountName: mail
       # Must cover your application's shutdown, which includes the call in progress. The sidecar stops afterwards. If
@@ -64,4 +67,4 @@ spec:
           volumeMounts: [{name: duck-socket, mountPath: /run/duckduckgoose}]
       volumes:  # `kubectl drain` needs --delete-emptydir-data.
         - {name: duckduckgoose, emptyDir: {}}
-        - {name: duck-socket, emptyDir: {}}
+        - {name: duck-socket, emptyDir: {medium: Memory}}

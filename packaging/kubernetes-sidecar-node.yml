@@ -47,7 +47,10 @@ spec:
   minReadySeconds: 10
   selector: {matchLabels: {app: mail}}
   template:
-    metadata: {labels: {app: mail}}
+    metadata:
+      labels: {app: mail}
+      # Otherwise the cluster autoscaler never removes this pod's machine.
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "runner"}
     spec:
       # serviceAccountName: mail  # See kubernetes-service.yml.
       # Must cover your longest call (WORK_MS) or whole batch, and the rest of your application's shutdown.
@@ -117,7 +120,7 @@ spec:
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: socket, mountPath: /run/duckduckgoose}]  # Only the library needs this.
       volumes:  # `kubectl drain` needs --delete-emptydir-data for the first two. Their contents are disposable.
-        - {name: socket, emptyDir: {}}
+        - {name: socket, emptyDir: {medium: Memory}}
         - {name: runner, emptyDir: {}}
         - name: secret
           secret: {secretName: duck, defaultMode: 0440}

@@ -41,7 +41,10 @@ spec:
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: duck}}
   template:
-    metadata: {labels: {app: duck}}
+    metadata:
+      labels: {app: duck}
+      # Otherwise the cluster autoscaler never removes this pod's machine.
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "program"}
     spec:
       # serviceAccountName: mail  # See kubernetes-service.yml.
       # Otherwise a Service named duck-... would set variables that start with DUCK_.

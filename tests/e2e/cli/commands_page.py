@@ -133,6 +133,13 @@ class Page(unittest.TestCase):
             text = (ROOT / "packaging" / name).read_text(encoding="utf-8")
             self.assertEqual(set(re.findall(r"DUCK_[A-Z_]+", text)) - known, set(), name)
 
+    def test_no_volume_in_a_manifest_blocks_the_cluster_autoscaler(self):
+        for path in (ROOT / "packaging").glob("kubernetes*.yml"):
+            text = path.read_text(encoding="utf-8")
+            on_disk = re.findall(r"name: ([\w-]+), emptyDir: \{\}", text)
+            listed = re.findall(r'safe-to-evict-local-volumes: "(.*)"', text)
+            self.assertEqual(",".join(on_disk), "".join(listed), path.name)
+
     def test_lists_all_cluster_settings(self):
         settings = re.findall(r"(?m)^  ([a-z][a-z-]+)  +\w", help_of("set"))
         text = section(self.page, "Cluster settings")
