@@ -1,1 +1,1 @@
-add_library(ddg_base STATIC ensure.cpp)
+add_library(ddg_base STATIC ensure.cpp password.cpp)

@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "base/password.hpp"
 #include "config/console.hpp"
 #include "config/ignored_settings.hpp"
 #include "config/node_files.hpp"
@@ -182,7 +183,8 @@ LogLevel log_level(std::string_view word) {
 std::string shown(Opt opt, const std::string& text) {
   const auto end = text.find_first_of(" =");
   const bool is_cut = spec_of(opt).setting.syntax == Syntax::shell && end != std::string::npos;
-  return is_cut ? text.substr(0, end) + " ..." : text;
+  const std::string safe = opt == Opt::vip ? text : without_password(text);
+  return is_cut && safe.starts_with(text.substr(0, end + 1)) ? text.substr(0, end) + " ..." : safe;
 }
 
 std::vector<node::SettingSource> sources_of(const Values& values, const SettingValue& data,

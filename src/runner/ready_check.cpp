@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "os/process/check_command.hpp"
 #include "os/process/side_process.hpp"
 
 namespace duckduckgoose::runner {
@@ -61,8 +62,9 @@ void ReadyCheck::on_report(std::string_view packet) {
       loop_.timer_at(schedule_.on_attempt_end(net::Loop::now(), how.empty()), [this] { run(); });
   listener_.on_output(report.output);
   if (how.empty()) return set_verdict("", false);
+  const std::string& output = report.output.empty() ? report.error : report.output;
   set_verdict(how, schedule_.failure_streak() >= retries_,
-              supervise::last_line_of(report.output.empty() ? report.error : report.output));
+              os::echoes_password(settings_.command) ? "" : supervise::last_line_of(output));
 }
 
 void ReadyCheck::set_verdict(const std::string& verdict, bool keeps_failing,

@@ -77,6 +77,8 @@ std::expected<Address, WireError> parse_address(std::string_view text) {
              !std::ranges::all_of(host, is_host_char)) {
     return refused(text, "the host must be 1 to 253 letters, digits, '.', '_' or '-'");
   }
+  // The error for the port would quote the password in "app:secret@db".
+  if (text.contains('@')) return refused(text, "expected HOST:PORT, such as localhost:4001");
   const auto port = parse_port(text.substr(colon + 1));
   if (!port) return refused(text, port.error().reason);
   return Address{std::string{host}, *port};

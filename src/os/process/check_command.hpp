@@ -12,4 +12,8 @@ namespace duckduckgoose::os {
 /// Returns the argument vector that runs a health or readiness check.
 [[nodiscard]] std::vector<std::string> check_command(const std::string& check);
 
+/// True if `check` starts with something like a database URL in place of a program. The shell's
+/// error would quote its password, so the check's output must not be shown.
+[[nodiscard]] bool echoes_password(std::string_view check);
+
 }  // namespace duckduckgoose::os

@@ -11,6 +11,7 @@
 #include <sstream>
 #include <string_view>
 
+#include "base/password.hpp"
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
 #include "os/process/command_line.hpp"
@@ -162,9 +163,10 @@ std::expected<void, ExecError> check_program(const std::string& word) {
     return std::unexpected(
         ExecError{exit_code::not_executable, "\"" + word + "\" is not executable"});
   }
+  const std::string shown = without_password(word);
   return std::unexpected(ExecError{
       exit_code::not_found,
-      "cannot find program \"" + word + "\"" + (is_path ? "" : " in PATH") + advice_about(word)});
+      "cannot find program \"" + shown + "\"" + (is_path ? "" : " in PATH") + advice_about(shown)});
 }
 
 void explain_command(const std::string& text) {
@@ -178,7 +180,7 @@ void explain_command(const std::string& text) {
         message_of(path,
                    "contains a space, so the shell splits it into separate words; quotes around "
                    "the entire command do not prevent this, so change the command to: exec \"" +
-                       path + "\"" + text.substr(path.size())));
+                       path + "\"" + without_password(text.substr(path.size()))));
   }
   for (const std::string& word : programs_in(text)) {
     const std::string path = executable(word);
@@ -198,7 +200,7 @@ std::optional<std::string> diagnose_exec(const std::vector<std::string>& argv) {
     const auto can_without_shell = check_program(direct->front());
     if (!can_without_shell) return can_without_shell.error().message;
   }
-  return can.error().message + ", but the command `" + text +
+  return can.error().message + ", but the command `" + without_password(text) +
          "` needs a shell; to run without one, give only a program and its arguments, and put "
          "single quotes around arguments such as URLs";
 }

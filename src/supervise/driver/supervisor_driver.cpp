@@ -5,6 +5,7 @@
 
 #include "base/ensure.hpp"
 #include "os/memory.hpp"
+#include "os/process/check_command.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 #include "wire/duration.hpp"
@@ -296,8 +297,10 @@ std::string SupervisorDriver::take_check_output() const {
 void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
   const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
   if (exit && exit->kind == keeper::ProgramKind::health) {
+    const std::string& check = context_.workload->programs.health_check;
     check_output_ = take_check_output();
-    note_redirect("DUCK_HEALTH", context_.workload->programs.health_check, check_output_);
+    if (os::echoes_password(check)) check_output_.clear();
+    note_redirect("DUCK_HEALTH", check, check_output_);
   }
   if (exit && exit->kind == keeper::ProgramKind::command && context_.workload->read_unit_failure)
     unit_failure_ = context_.workload->read_unit_failure();

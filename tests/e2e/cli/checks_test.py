@@ -235,6 +235,14 @@ class Checks(ServiceTest):
         assert_local("password-health")
         self.assertNotIn("199999", runner.words())
 
+    def test_password_of_a_database_url_given_as_a_check_is_not_logged(self) -> None:
+        url = "postgres://app:sesame@db/app"
+        for start in (lambda: self.first(DUCK_HEALTH=url),
+                      lambda: self.run_at(self.a.port, "--ready", url)):
+            process = start()
+            self.assert_says(process, "exit code 127")
+            self.assertNotIn("sesame", process.words())
+
     def test_output_of_a_nodes_failing_health_check_appears_in_its_systemd_status(self) -> None:
         path, until_status = self.systemd()
         node = self.first(DUCK_HEALTH="echo $WORD; false", WORD="password", NOTIFY_SOCKET=path)

@@ -181,6 +181,20 @@ class ElectorTest(RunTest):
                 self.assertRegex(err, '"postgres://...".*electors/postgresql.sh')
                 self.assertNotIn("esame", err)
 
+    def test_no_error_or_log_shows_the_password_of_a_connection_string(self):
+        for text in ("postgres://app:sesame@db/app", "app:sesame@tcp(db)/app", "app/sesame@db",
+                     "Server=db;Password=sesame", "script:postgres://app:sesame@db/app"):
+            with self.subTest(text):
+                for words in (["run", "--elector", text, "--name", "mail", "--", "true"],
+                              ["status", "--elector", text, "--name", "mail"],
+                              ["try-elector", text], ["status", text]):
+                    code, out, err = harness.call(*words)
+                    self.assertNotEqual(code, 0)
+                    self.assertNotIn("sesame", out + err)
+                node = self.node().start(DUCK_ELECTOR=text)
+                self.assert_says(node, "elector = ")
+                self.assertNotIn("sesame", node.words())
+
     def test_script_path_can_begin_with_several_slashes(self):
         elector = self.store.elector.replace("script:", "script://")
         code, out, err = harness.call("status", "--elector", elector, "--name", "mail")

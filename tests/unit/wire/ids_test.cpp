@@ -73,6 +73,17 @@ TEST(Quoted, shows_only_the_scheme_of_a_url_that_might_contain_a_password) {
 
 TEST(Quoted, omits_the_password_of_a_connection_string) {
   EXPECT_EQ(wire::quoted("host=db password=secret user=app"), "\"host=db password=...\"");
+  EXPECT_EQ(wire::quoted("host=db password = secret"), "\"host=db password =...\"");
+  EXPECT_EQ(wire::quoted("Server=db;Password=secret"), "\"Server=db;Password=...\"");
+  EXPECT_EQ(wire::quoted("DSN=db;PWD=secret"), "\"DSN=db;PWD=...\"");
+  EXPECT_EQ(wire::quoted("app:se@cret@tcp(db)/mail"), "\"app:...\"");
+  EXPECT_EQ(wire::quoted("app/secret@db"), "\"app/...\"");
+}
+
+TEST(Quoted, does_not_mistake_a_virtual_ip_or_a_path_for_a_connection_string) {
+  for (const std::string it : {"10.0.0.7/24@eth0", "fd00::7/64@eth0", "/etc/app@1.conf"}) {
+    EXPECT_EQ(wire::quoted(it), '"' + it + '"');
+  }
 }
 
 TEST(Quoted, replaces_control_characters_and_truncates_long_values) {
