@@ -9,6 +9,7 @@
 #include "cli/client/status_text.hpp"
 #include "net/address.hpp"
 #include "os/platform.hpp"
+#include "os/process/shell_advice.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 
@@ -301,6 +302,12 @@ bool may_still_work(const Evidence& it, NodeId id) {
          tenures[0].cause_code == "promise_ran_out" && tenures[1].goose.id == id;
 }
 
+/// The command that looks up `host` as this binary does. A container image might not have it.
+Remedy lookup_of(const std::string& host) {
+  if (!os::check_program("getent")) return {};
+  return {(os::is_static_binary() ? "getent -s 'files dns' hosts " : "getent hosts ") + host};
+}
+
 Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_alone) {
   const auto place = wire::parse_address(node.address);
   if (node.error_kind == QueryError::bad_response) return {node.error, log_of(it, node.address)};
@@ -317,8 +324,7 @@ Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_al
             : ", unless the node's machine is behind NAT and blocked by a firewall";
     return {fmt::format("{} check {}the name server and /etc/hosts on this machine{}", what,
                         is_alone ? "the network, " : "", exception),
-            {(os::is_static_binary() ? "getent -s 'files dns' hosts " : "getent hosts ") +
-             place->host}};
+            lookup_of(place->host)};
   }
   if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
   if (node.error_kind == QueryError::refused) {

@@ -366,6 +366,11 @@ std::string NameRequests::placement_text(const std::string& name,
   if (!view && !granter_.services().contains(name)) {
     return "No reachable machine has a runner for it.";
   }
+  if (view && view->blocker) {
+    return "It cannot start until " + node_.names.name_of(*view->blocker) +
+           " confirms that it has stopped there; for details, run `duckduckgoose status --name " +
+           name + "`.";
+  }
   if (!last) return "The goose does not know where it was running, so it can start on any spare.";
   const auto is_in = [last](const auto& nodes) { return std::ranges::binary_search(nodes, *last); };
   const bool returns = view && (view->holder ? view->holder == last

@@ -196,6 +196,23 @@ class Names(harness.ClusterTest):
             node.start()
         self.until_voters(self.nodes, 3)
 
+    def test_status_all_suggests_getent_only_where_it_is_installed(self):
+        self.together()
+        first, second, third = self.nodes
+        third.kill()
+        first.knows(first, second)
+
+        def report(path):
+            return subprocess.run(
+                [*first.wrapper, "env", f"PATH={path}", harness.PROGRAM, "status", "--all",
+                 "--node", first.address], env=harness.environment(), text=True,
+                capture_output=True, timeout=harness.LIMIT, check=False).stdout
+        harness.until("`status --all` suggests getent",
+                      lambda: "getent" in report(os.environ["PATH"]))
+        text = harness.until("`status --all` suggests checking the name server",
+                             lambda: "name server" in (it := report(self.folder)) and it)
+        self.assertNotIn("getent", text)
+
     def test_hostname_that_does_not_resolve_yet_is_retried(self):
         first, second, _ = self.nodes
         first.start()

@@ -111,6 +111,16 @@ class FailedStop(UnitRunnerTest):
         self.assertEqual(hook.read_text(), "ran\n",
                          "expected the on-duck hook to run only at startup")
 
+    def test_is_described_by_disable_and_enable(self) -> None:
+        self.runs(self.goose, DELAY, **ONESHOT)
+        self.until_state("running")
+        self.on("stop", "sed -i -e s/=active/=failed/ -e s/=success/=timeout/ unit")
+        self.addCleanup(self.goose.command, "enable", "web")
+        self.assertIn("(a unit's stop failed or timed out)",
+                      self.goose.command("disable", "web")[2])
+        self.until_surveyed("findings", "has not confirmed that the service has stopped")
+        self.assertIn("It cannot start until", self.goose.command("enable", "web")[1])
+
     def runner_with_queued_start(self) -> Runner:
         self.unit_is("inactive", **ONESHOT)
         self.unit_is("inactive", "queued", Job=17, **ONESHOT)
