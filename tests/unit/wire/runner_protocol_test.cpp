@@ -69,6 +69,14 @@ TEST(Line, has_room_for_64_full_length_ipv6_addresses) {
   EXPECT_TRUE(shortened.trouble.starts_with("a problem a problem"));
 }
 
+TEST(RunnerReport, writes_and_reads_the_fingerprints_under_the_released_key) {
+  const names::Report report{.job = {"kind=unit"}};
+  const std::string text = encode_line(report);
+  EXPECT_TRUE(text.contains(R"("job":["kind=unit"])")) << text;
+  const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
+  EXPECT_EQ(std::get<names::Report>(line.value()), report);
+}
+
 // An older node ignores the `last_resort` key. The state `over` keeps such a node from giving the
 // service to this machine.
 TEST(Line, encodes_a_last_resort_request_with_state_over_for_older_nodes) {

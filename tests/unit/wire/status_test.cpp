@@ -116,6 +116,22 @@ TEST(Status, puts_the_hold_and_confirm_results_last) {
   EXPECT_EQ(parse_status(json), status);
 }
 
+TEST(Status, writes_and_reads_its_diagnostics_under_the_released_keys) {
+  Status status = example();
+  status.figures = Diagnostics{.names = {"mail", "web"}, .ill_names = {"web"}};
+  const std::string json = to_json(status);
+  EXPECT_TRUE(json.contains(R"("starts":3,"figures":{)")) << json;
+  EXPECT_TRUE(json.contains(R"("names":["mail","web"],"ill_names":["web"])")) << json;
+  EXPECT_EQ(parse_status(json), status);
+}
+
+TEST(RunnerUpdate, writes_and_reads_the_fingerprints_under_the_released_key) {
+  const RunnerUpdate update{.runners = {{.name = "mail", .job = {"kind=unit"}}}};
+  const std::string json = to_json(update);
+  EXPECT_TRUE(json.contains(R"("job":["kind=unit"])")) << json;
+  EXPECT_EQ(parse_runner_update(json), update);
+}
+
 TEST(Status, derives_the_cause_parts_from_the_message_if_an_older_node_omits_them) {
   Status status{.cause = "2 of 3 voters unreachable: b (refused), c (refused); if they never come",
                 .cause_code = "no_majority"};
