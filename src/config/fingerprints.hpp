@@ -8,9 +8,9 @@
 
 namespace duckduckgoose::config {
 
-/// The fingerprints with which machines compare their settings for a service (names::Report::job).
-/// Settings that are allowed to differ, such as the priority and the interface, have none.
-/// Equivalent spellings of a setting produce the same fingerprint.
+/// The fingerprints with which machines compare their settings for a service
+/// (names::Report::fingerprints). Settings that are allowed to differ, such as the priority and the
+/// interface, have none. Equivalent spellings of a setting produce the same fingerprint.
 ///
 /// `program` is the command as the user wrote it, or the IDs of the service's units. `sharing`
 /// lists the other services whose files name one of those units.

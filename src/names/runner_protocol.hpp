@@ -150,7 +150,7 @@ struct Report {
   /// The service's settings, sorted so that they can be compared across machines: "kind=unit",
   /// "unit=3f2a", "vip=10.0.0.7". "3f2a" is a hash, because a command line might contain a
   /// password.
-  std::vector<std::string> job{};
+  std::vector<std::string> fingerprints{};
   bool unready = false;  ///< No earlier run needs cleaning up, but --ready has not passed.
   /// Set only with --warm: all processes from the earlier run are dead. A dead warm command needs
   /// no on-duck hook (docs/protocol.md, rule N11).

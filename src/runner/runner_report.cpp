@@ -249,7 +249,7 @@ names::Report report_of(const RunnerFacts& facts) {
   const Instant now = net::Loop::now();
   names::Report report{.trouble = trouble_of(facts, now),
                        .notes = facts.settings.workload->notes(),
-                       .job = facts.settings.fingerprints,
+                       .fingerprints = facts.settings.fingerprints,
                        .unhealthy_token = facts.driver.supervisor().unhealthy_token(),
                        .units = facts.settings.units,
                        .vip_unusable = facts.driver.why_vip_is_unusable()};

@@ -7,16 +7,18 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
-                      (name, state, why, state_ms, job, cordoned, unready, stranded,
+                      (name, state, why, state_ms, fingerprints, cordoned, unready, stranded,
                        unhealthy_token, stop_failed, delay, units, gave_up, vip_unusable,
                        command_alive))
 
 namespace json {
 
 template <>
+inline constexpr std::string_view json_key<&RunnerStatus::fingerprints> = "job";
+template <>
 inline constexpr bool omit_if_default<&RunnerStatus::why> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerStatus::job> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::fingerprints> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::cordoned> = true;
 template <>

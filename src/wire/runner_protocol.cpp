@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(NodeHello, (),
                       (versions, version, cluster, id, refused, delays, jobs, notices, holds,
                        problems))
 BOOST_DESCRIBE_STRUCT(Report, (),
-                      (trouble, on_duck_failure, notes, state, why, job, unready, reaped,
+                      (trouble, on_duck_failure, notes, state, why, fingerprints, unready, reaped,
                        unhealthy_token, units, stranded, gave_up, vip_unusable, command_alive))
 BOOST_DESCRIBE_STRUCT(Problem, (), (text, count))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
@@ -102,6 +102,8 @@ inline constexpr std::string_view json_key<&names::RunnerHello::versions> = "pro
 template <>
 inline constexpr std::string_view json_key<&names::NodeHello::versions> = "protocol";
 template <>
+inline constexpr std::string_view json_key<&names::Report::fingerprints> = "job";
+template <>
 inline constexpr bool is_range<&names::RunnerHello::versions> = true;
 template <>
 inline constexpr bool is_range<&names::NodeHello::versions> = true;
@@ -116,7 +118,7 @@ inline constexpr bool omit_if_default<&names::Report::state> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Report::why> = true;
 template <>
-inline constexpr bool omit_if_default<&names::Report::job> = true;
+inline constexpr bool omit_if_default<&names::Report::fingerprints> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Report::unready> = true;
 template <>
@@ -312,7 +314,7 @@ std::string encode_line(names::Report it) {
   while (it.trouble.size() > trouble_bytes_kept && it.trouble.contains(' ') && is_too_long())
     it.trouble.resize(it.trouble.rfind(' '));
   while (!it.units.empty() && is_too_long()) it.units.pop_back();
-  while (!it.job.empty() && is_too_long()) it.job.pop_back();
+  while (!it.fingerprints.empty() && is_too_long()) it.fingerprints.pop_back();
   return runner_line(it);
 }
 std::string encode_line(const names::Problem& it) { return runner_line(it); }

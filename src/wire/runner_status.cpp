@@ -58,7 +58,7 @@ std::vector<std::string> shared_fingerprints(const RunnerStatus& runner) {
   std::vector<std::string> shared;
   if (is_library_client(runner) && runner.delay > Duration{0})
     shared.push_back(fingerprint::make(fingerprint::delay, duckduckgoose::to_text(*runner.delay)));
-  for (const std::string& fingerprint : runner.job) {
+  for (const std::string& fingerprint : runner.fingerprints) {
     const bool counts = fingerprint.starts_with(fingerprint::kind) ||
                         fingerprint.starts_with(fingerprint::vip) ||
                         fingerprint.starts_with(fingerprint::delay);
@@ -68,13 +68,14 @@ std::vector<std::string> shared_fingerprints(const RunnerStatus& runner) {
 }
 
 bool is_library_client(const RunnerStatus& runner) {
-  return runner.job.size() == 1 && has_kind(runner.job, "library");
+  return runner.fingerprints.size() == 1 && has_kind(runner.fingerprints, "library");
 }
 
 /// An older node passes on only the runner's fingerprints, which omit a delay of 0.
 std::optional<Duration> takeover_delay_of(const RunnerStatus& runner) {
-  if (runner.delay || runner.job.empty()) return runner.delay;
-  const std::vector<std::string> fingerprints = fingerprint_values(runner.job, fingerprint::delay);
+  if (runner.delay || runner.fingerprints.empty()) return runner.delay;
+  const std::vector<std::string> fingerprints =
+      fingerprint_values(runner.fingerprints, fingerprint::delay);
   if (fingerprints.empty()) return Duration{0};
   const auto delay = parse_duration(fingerprints.front());
   return delay ? std::optional{*delay} : std::nullopt;
@@ -90,7 +91,7 @@ std::vector<std::string> resources_of(const std::vector<std::string>& units,
 }
 
 bool expects_spare(const RunnerStatus& runner) {
-  return std::ranges::count(runner.job, no_spare_fingerprint) == 0;
+  return std::ranges::count(runner.fingerprints, no_spare_fingerprint) == 0;
 }
 
 std::string to_json(const RunnerUpdate& update) { return json::stringify(update); }

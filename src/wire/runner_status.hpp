@@ -23,10 +23,11 @@ struct RunnerStatus {
   /// How long the service has been in `state`. All names::is_down() states count as a single state,
   /// so that a crash loop does not keep resetting the time.
   std::uint64_t state_ms = 0;
-  std::vector<std::string> job{};  ///< See names::Report::job. Empty: they are unknown.
-  bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
-  bool unready = false;            ///< The machine's readiness check has not passed.
-  bool stranded = false;           ///< See names::Report::stranded.
+  /// See names::Report::fingerprints. Empty: they are unknown.
+  std::vector<std::string> fingerprints{};
+  bool cordoned = false;  ///< The state is `aside` only because the node is cordoned.
+  bool unready = false;   ///< The machine's readiness check has not passed.
+  bool stranded = false;  ///< See names::Report::stranded.
   std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
   bool stop_failed = false;                ///< The last run of the on-duck hook failed.
   /// The takeover delay, from the runner or else from the service file. None: it is unknown, or the
@@ -67,7 +68,7 @@ struct RunnerStatus {
 [[nodiscard]] std::vector<std::string> resources_of(const std::vector<std::string>& units,
                                                     const std::vector<std::string>& vips);
 [[nodiscard]] inline std::vector<std::string> resources_of(const RunnerStatus& runner) {
-  return resources_of(runner.units, fingerprint_values(runner.job, fingerprint::vip));
+  return resources_of(runner.units, fingerprint_values(runner.fingerprints, fingerprint::vip));
 }
 /// The fingerprint of a service with DUCK_EXPECT_SPARE=no.
 inline constexpr std::string_view no_spare_fingerprint = "expect_spare=no";

@@ -37,9 +37,9 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        lease_slack_ms, goose, members, voters, voters_connected, tolerates,
                        tolerates_hosts, fatal_host, observers, config, cause, cause_code,
                        cause_parts, since, since_ms, was_goose_ms, sequence, healthy,
-                       on_duck_failure, draining, guarded, containment, job, has_vip, frees_vip,
-                       vip_trouble, undone, insecure, secure, promise_ms, protocol, version,
-                       started, starts, figures, held_for_ms, confirmed))
+                       on_duck_failure, draining, guarded, containment, fingerprints, has_vip,
+                       frees_vip, vip_trouble, undone, insecure, secure, promise_ms, protocol,
+                       version, started, starts, figures, held_for_ms, confirmed))
 BOOST_DESCRIBE_STRUCT(MembersPage, (), (members, next))
 BOOST_DESCRIBE_STRUCT(Reach, (), (reached, why))
 BOOST_DESCRIBE_STRUCT(ChangeResponse, (), (in_force, detail))
@@ -47,6 +47,8 @@ BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 
 namespace json {
 
+template <>
+inline constexpr std::string_view json_key<&Status::fingerprints> = "job";
 template <>
 inline constexpr bool omit_if_default<&Diagnostics::disabled> = true;
 template <>

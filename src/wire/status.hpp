@@ -63,7 +63,7 @@ struct MemberStatus {
   std::optional<bool> cordoned{};  ///< True if an operator has cordoned the member.
   /// The work that this member would leave undone as the goose: commands, hooks and --vip addresses
   /// that are configured on other nodes but not on this member. The items have the same form as in
-  /// Status::job. None: the member lacks nothing, or its settings are unknown.
+  /// Status::fingerprints. None: the member lacks nothing, or its settings are unknown.
   std::optional<std::vector<std::string>> lacks{};
   /// True if the member is a connected voter that responds too slowly to keep a lease alive. Only
   /// the goose can tell.
@@ -231,7 +231,7 @@ struct Status {
   /// The work that this node is configured to do as the goose, sorted: "command=3f2a",
   /// "vip=10.0.0.5". "3f2a" is a short hash of the command line, so that nodes can be compared.
   /// None: the node has no such work, or runs an older version.
-  std::optional<std::vector<std::string>> job{};
+  std::optional<std::vector<std::string>> fingerprints{};
   /// True if the --vip addresses are currently assigned to this host. None: the node has no --vip.
   std::optional<bool> has_vip{};
   /// True if this machine stops answering on its --vip addresses when its lease expires, even if
@@ -241,7 +241,8 @@ struct Status {
   /// this node knows of no such problem.
   std::optional<std::string> vip_trouble{};
   /// Work that is not being done, because other nodes are configured for it but the current goose
-  /// cannot do it. The items have the same form as in `job`. None: the goose can do all the work.
+  /// cannot do it. The items have the same form as in `fingerprints`. None: the goose can do all
+  /// the work.
   std::optional<std::vector<std::string>> undone{};
   bool insecure = false;
   /// True if the node has a shared secret. None: its version does not support secrets.

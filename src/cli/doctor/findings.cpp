@@ -164,7 +164,8 @@ void find_no_goose(const Evidence& it, Findings& found) {
 /// How many of the items in `undone` the node would run if it were the goose.
 std::size_t does(const wire::Status& status, const std::vector<std::string>& undone) {
   const auto does_it = [&](const std::string& work) {
-    return status.job && std::ranges::any_of(*status.job, [&](const std::string& fingerprint) {
+    return status.fingerprints &&
+           std::ranges::any_of(*status.fingerprints, [&](const std::string& fingerprint) {
              return fingerprint == work || fingerprint.starts_with(work + "=");
            });
   };
@@ -298,7 +299,7 @@ Trouble inbound_trouble(const Evidence& it, const ProbedNode& node, const wire::
 /// timeout. A hung process cannot stop its command.
 bool may_still_work(const Evidence& it, NodeId id) {
   const auto& tenures = it.results.tenures;
-  return it.goose && it.goose->best_status->job && tenures.size() > 1 &&
+  return it.goose && it.goose->best_status->fingerprints && tenures.size() > 1 &&
          tenures[0].cause_code == "promise_ran_out" && tenures[1].goose.id == id;
 }
 

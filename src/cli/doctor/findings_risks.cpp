@@ -215,9 +215,9 @@ void find_other_jobs(const Evidence& it, Findings& found) {
   std::map<std::vector<std::string>, ProbedNodes> workloads;
   for (const ProbedNode* const member : it.members) {
     const wire::Status& status = *member->status;
-    const bool is_silent = !status.job && status.containment.value_or("none") != "none";
+    const bool is_silent = !status.fingerprints && status.containment.value_or("none") != "none";
     if (!may_lead(status) || is_silent) continue;
-    workloads[status.job.value_or(std::vector<std::string>{})].push_back(member);
+    workloads[status.fingerprints.value_or(std::vector<std::string>{})].push_back(member);
   }
   if (workloads.size() < 2) return;
   const auto usual = std::ranges::max_element(workloads, {}, [&](const auto& workload) {

@@ -29,7 +29,7 @@ std::map<std::string, std::vector<Reported>> with_settings(const ProbedNodes& me
   std::map<std::string, std::vector<Reported>> services;
   for (const ProbedNode* const member : members) {
     for (const wire::RunnerStatus& it : member->diagnostics.runners) {
-      if (!it.job.empty()) services[it.name].emplace_back(member, &it);
+      if (!it.fingerprints.empty()) services[it.name].emplace_back(member, &it);
     }
   }
   return services;
@@ -92,7 +92,7 @@ Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& na
 std::string restart_advice(const wire::RunnerStatus& runner) {
   if (!runner.stranded) return {};
   const std::string text = "; no spare can take over, and it is not restarted; if it has hung, ";
-  if (wire::has_kind(runner.job, "hold")) return text + "restart its program";
+  if (wire::has_kind(runner.fingerprints, "hold")) return text + "restart its program";
   return text + "restart its runner (`systemctl restart duckduckgoose@" + runner.name + "`)";
 }
 
@@ -137,11 +137,11 @@ Fingerprints in_common(const wire::RunnerStatus& one, const wire::RunnerStatus& 
   std::erase_if(common, [&](const auto& it) { return std::ranges::count(theirs, it) == 0; });
   if (!one.units.empty() && !other.units.empty()) return common;
   const auto shares = [](const auto& a, const auto& b) {
-    return std::ranges::count(a.job, fingerprint::make(fingerprint::shares, b.name)) > 0;
+    return std::ranges::count(a.fingerprints, fingerprint::make(fingerprint::shares, b.name)) > 0;
   };
-  const Fingerprints hash = wire::fingerprint_values(one.job, fingerprint::unit);
+  const Fingerprints hash = wire::fingerprint_values(one.fingerprints, fingerprint::unit);
   if (shares(one, other) || shares(other, one) ||
-      (!hash.empty() && hash == wire::fingerprint_values(other.job, fingerprint::unit))) {
+      (!hash.empty() && hash == wire::fingerprint_values(other.fingerprints, fingerprint::unit))) {
     common.emplace_back("same systemd unit");
   }
   return common;
@@ -155,8 +155,9 @@ std::vector<Overlap> overlaps_in(const ProbedNodes& members) {
   for (auto& [name, runners] : with_settings(members)) {
     std::ranges::partition(runners, [](const auto& it) { return is_active(it.second->state); });
     std::set<Fingerprints> known;
-    std::ranges::copy_if(runners, std::back_inserter(all),
-                         [&](const auto& it) { return known.insert(it.second->job).second; });
+    std::ranges::copy_if(runners, std::back_inserter(all), [&](const auto& it) {
+      return known.insert(it.second->fingerprints).second;
+    });
   }
   std::vector<Overlap> overlaps;
   std::set<Fingerprints> known;
@@ -294,7 +295,7 @@ void find_service_mismatches(const Evidence& it, Findings& found) {
 
 void note_services(const ProbedNodes& members, Findings& found) {
   for (const auto& [name, runners] : with_settings(members)) {
-    const auto [usual_node, usual] = usual_of(runners, &wire::RunnerStatus::job);
+    const auto [usual_node, usual] = usual_of(runners, &wire::RunnerStatus::fingerprints);
     // If the service has no spare, find_unready_spares() reports the machines that are not ready.
     const bool has_spare = std::ranges::any_of(runners, [](const Reported& it) {
       return it.second->state == names::ServiceState::waiting;
@@ -315,8 +316,8 @@ void note_services(const ProbedNodes& members, Findings& found) {
       }
       const bool is_fault = wire::shared_fingerprints(*runner) != wire::shared_fingerprints(*usual);
       // A program that uses the library reports only its kind.
-      const bool is_told = runner->job.size() > 1 && usual->job.size() > 1;
-      const std::string differences = differences_of(runner->job, usual->job);
+      const bool is_told = runner->fingerprints.size() > 1 && usual->fingerprints.size() > 1;
+      const std::string differences = differences_of(runner->fingerprints, usual->fingerprints);
       if (is_fault || !is_told || differences.empty()) continue;
       found.add("settings", node->address,
                 fmt::format("has settings for service {} that differ from those on {}; compare {}",

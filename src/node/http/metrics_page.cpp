@@ -170,7 +170,7 @@ void show_names(wire::MetricsWriter& out, const LocalServices& local,
         "Hash of the service's type (such as UNIT= or CMD=), virtual IPs and takeover delay; it "
         "should be the same on all machines."},
        [](const auto& it) {
-         return it.job.empty()
+         return it.fingerprints.empty()
                     ? std::nullopt
                     : std::optional{wire::fingerprint_hash(wire::shared_fingerprints(it))};
        });

@@ -75,7 +75,7 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
   TimedStatus runner{{.name = name,
                       .state = report.state,
                       .why = report.why.empty() ? report.trouble : report.why,
-                      .job = std::move(report.job),
+                      .fingerprints = std::move(report.fingerprints),
                       .unready = report.unready,
                       .stranded = report.stranded,
                       .unhealthy_token = report.unhealthy_token,

@@ -61,7 +61,7 @@ bool is_dead(const os::Process& process) {
 
 /// True if runner `next` has confirmed that the work started by runner `dead` has stopped.
 bool has_seen_stop(const auto& next, const auto& dead) {
-  const bool was_warm = wire::has_kind(dead.report.job, "warm");
+  const bool was_warm = wire::has_kind(dead.report.fingerprints, "warm");
   return next.is_clean || (was_warm && next.report.reaped);
 }
 
@@ -214,7 +214,8 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.frees_vip = hello.has_vip == false;
     runner.state_since = net::Loop::now();
     runner.is_library = hello.is_library();
-    if (runner.is_library) runner.report.job = {fingerprint::make(fingerprint::kind, "library")};
+    if (runner.is_library)
+      runner.report.fingerprints = {fingerprint::make(fingerprint::kind, "library")};
     if (hello.alone && runner.run.node.id != 0)
       runner.process = os::open_process(runner.run.node.id);
     // Once all of a dead runner's processes have exited, its keeper connects to report that. Anyone

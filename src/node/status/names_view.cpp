@@ -67,7 +67,8 @@ names::ServiceState state_of_holder(names::ServiceState reported) {
 void show_state(auto& shown, const wire::RunnerStatus& holder) {
   shown.state = state_of_holder(holder.state);
   if (shown.state == holder.state && !holder.why.empty()) shown.why = holder.why;
-  if (!holder.job.empty()) shown.vips = wire::fingerprint_values(holder.job, fingerprint::vip);
+  if (!holder.fingerprints.empty())
+    shown.vips = wire::fingerprint_values(holder.fingerprints, fingerprint::vip);
 }
 
 /// Adds what the nodes have reported to this goose about their runners. `waiting` lists the nodes
@@ -143,7 +144,7 @@ std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& n
   }
   // For a systemd unit, the hook is built in, so the runner knows what the operator has to do.
   const auto& runner = inputs.granter.services().at(name.name).at(id).status;
-  if (state->why && wire::has_kind(runner.job, "unit")) {
+  if (state->why && wire::has_kind(runner.fingerprints, "unit")) {
     return machine + " has not confirmed that the service has stopped: " + *state->why;
   }
   return machine +

@@ -432,7 +432,7 @@ wire::Status status_of(const StatusInputs& inputs, Instant now) {
   status.on_duck_failure = inputs.work.supervisor().last_hook().failure();
   const auto& workload = inputs.context.settings.workload;
   status.containment = workload ? os::to_text(workload->programs.containment.level()) : "none";
-  status.job = workload_of(inputs.context.settings);
+  status.fingerprints = workload_of(inputs.context.settings);
   status.has_vip = inputs.work.has_addresses();
   if (status.has_vip) status.frees_vip = os::has_guarded_vips(workload->programs);
   std::string trouble = inputs.work.address_trouble();

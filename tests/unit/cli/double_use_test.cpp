@@ -19,7 +19,7 @@ wire::RunnerStatus unit_runner(std::string name, names::ServiceState state, std:
                                std::vector<std::string> units = {}) {
   return {.name = std::move(name),
           .state = state,
-          .job = {"kind=unit", std::move(mark)},
+          .fingerprints = {"kind=unit", std::move(mark)},
           .units = std::move(units)};
 }
 

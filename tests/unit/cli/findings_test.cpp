@@ -160,7 +160,7 @@ const std::vector<Trouble> troubles{
      [](auto& of_a, auto& /*b*/, auto& of_c) {
        of_a.members[0].cordoned = true;
        of_c.role = wire::NodeRole::witness;
-       of_c.job.reset();
+       of_c.fingerprints.reset();
      },
      "no_successor: a:4001 is cordoned, so no node can take over if the goose fails $ "
      "duckduckgoose uncordon a:4001"},
@@ -176,12 +176,14 @@ const std::vector<Trouble> troubles{
      "other_version: c:4001 runs version 0.1.10, but a:4001 runs 0.2.0 [on c] $ apt install "
      "./duckduckgoose_*.deb && systemctl restart duckduckgoose"},
     {"other_command",
-     [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.job = {{"command=77b0", "vip=10.0.0.5"}}; },
+     [](auto& /*a*/, auto& /*b*/, auto& of_c) {
+       of_c.fingerprints = {{"command=77b0", "vip=10.0.0.5"}};
+     },
      "other_job: c:4001 is configured differently from a:4001; compare these settings: the command "
      "[on c] $ systemctl cat duckduckgoose; cat /etc/default/duckduckgoose"},
     {"no_job",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
-       of_c.job.reset();
+       of_c.fingerprints.reset();
        of_c.containment = "none";
      },
      "other_job: c:4001 is configured differently from a:4001; compare these settings: the "
@@ -198,7 +200,7 @@ TEST(Findings, are_empty_for_a_healthy_cluster) {
   results.nodes[0].status->lease_slack_ms = 0;  // node a used to be the goose
   results.nodes[2].status->members[2].cordoned = true;
   EXPECT_THAT(texts_in(results), IsEmpty()) << "expected no findings, because node a can take over";
-  results.nodes[2].status->job.reset();  // older versions do not report this field
+  results.nodes[2].status->fingerprints.reset();  // older versions do not report this field
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
@@ -389,8 +391,9 @@ TEST(Findings, report_a_machine_that_cannot_run_a_service) {
 TEST(Findings, report_each_node_that_would_ignore_a_takeover_delay) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) it.diagnostics.delays = true;
-  results.nodes[0].diagnostics.runners = {
-      {.name = "db", .state = names::ServiceState::running, .job = {"delay=20s", "kind=unit"}}};
+  results.nodes[0].diagnostics.runners = {{.name = "db",
+                                           .state = names::ServiceState::running,
+                                           .fingerprints = {"delay=20s", "kind=unit"}}};
   EXPECT_THAT(texts_in(results), IsEmpty());
   results.nodes[2].diagnostics.delays = false;
   EXPECT_THAT(

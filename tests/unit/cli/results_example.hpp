@@ -38,7 +38,7 @@ inline ProbedNode answer(NodeId id, const std::string& address) {
   status.since_ms = 48000;
   status.promise_ms = 1000;
   status.containment = "cgroup";
-  status.job = {{"command=3f2a", "vip=10.0.0.5"}};
+  status.fingerprints = {{"command=3f2a", "vip=10.0.0.5"}};
   status.secure = true;
   status.version = "0.2.0";
   return {.id = id,

@@ -78,7 +78,7 @@ TEST(StatusAllText, does_not_rely_on_a_voter_whose_disk_hangs) {
 TEST(StatusAllText, says_how_to_test_a_spare_on_which_the_service_has_failed) {
   ProbeResults results = test::three_nodes();
   const wire::RunnerStatus spare{
-      .name = "mail", .state = names::ServiceState::waiting, .job = {"kind=command"}};
+      .name = "mail", .state = names::ServiceState::waiting, .fingerprints = {"kind=command"}};
   results.nodes[0].diagnostics.runners = results.nodes[2].diagnostics.runners = {spare};
   wire::RunnerStatus& failed = results.nodes[2].diagnostics.runners[0];
   failed.why = "it failed";

@@ -10,8 +10,10 @@ namespace {
 TEST(StrandedService, gets_the_advice_to_restart_its_runner_only_if_that_started_the_program) {
   const auto finding_for = [](const std::string& kind) {
     ProbeResults results = test::three_nodes();
-    results.nodes[0].diagnostics.runners = {
-        {.name = "web", .state = names::ServiceState::failing, .job = {kind}, .stranded = true}};
+    results.nodes[0].diagnostics.runners = {{.name = "web",
+                                             .state = names::ServiceState::failing,
+                                             .fingerprints = {kind},
+                                             .stranded = true}};
     return diagnose(results).at(0).what;
   };
   EXPECT_THAT(finding_for("kind=command"),

@@ -57,20 +57,20 @@ TEST(Line, has_room_for_64_full_length_ipv6_addresses) {
                                  .notices = true,
                                  .vips = vips};
   EXPECT_LE(encode_line(hello).size(), line_bytes_max);
-  names::Report report{.job = {64, "vip=2001:1db8:1111:2222:3333:4444:5555:6666"},
+  names::Report report{.fingerprints = {64, "vip=2001:1db8:1111:2222:3333:4444:5555:6666"},
                        .units = {"nginx.service"}};
   for (int i = 0; i < 200; ++i) report.trouble += "a problem ";
   const std::string text = encode_line(report);
   const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
   ASSERT_TRUE(line) << line.error().reason;
   const auto& shortened = std::get<names::Report>(*line);
-  EXPECT_EQ(shortened.job, report.job);
+  EXPECT_EQ(shortened.fingerprints, report.fingerprints);
   EXPECT_EQ(shortened.units, report.units);
   EXPECT_TRUE(shortened.trouble.starts_with("a problem a problem"));
 }
 
 TEST(RunnerReport, writes_and_reads_the_fingerprints_under_the_released_key) {
-  const names::Report report{.job = {"kind=unit"}};
+  const names::Report report{.fingerprints = {"kind=unit"}};
   const std::string text = encode_line(report);
   EXPECT_TRUE(text.contains(R"("job":["kind=unit"])")) << text;
   const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));

@@ -54,7 +54,7 @@ Status example() {
       .draining = false,
       .guarded = true,
       .containment = "cgroup",
-      .job = {{"command=3f2a", "vip=10.0.0.5"}},
+      .fingerprints = {{"command=3f2a", "vip=10.0.0.5"}},
       .has_vip = true,
       .frees_vip = false,
       .vip_trouble = "another machine has it too",
@@ -126,7 +126,7 @@ TEST(Status, writes_and_reads_its_diagnostics_under_the_released_keys) {
 }
 
 TEST(RunnerUpdate, writes_and_reads_the_fingerprints_under_the_released_key) {
-  const RunnerUpdate update{.runners = {{.name = "mail", .job = {"kind=unit"}}}};
+  const RunnerUpdate update{.runners = {{.name = "mail", .fingerprints = {"kind=unit"}}}};
   const std::string json = to_json(update);
   EXPECT_TRUE(json.contains(R"("job":["kind=unit"])")) << json;
   EXPECT_EQ(parse_runner_update(json), update);
