@@ -27,10 +27,10 @@ BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
 BOOST_DESCRIBE_STRUCT(ForeignNode, (), (address, cluster_id))
 BOOST_DESCRIBE_STRUCT(Diagnostics, (),
-                      (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
-                       disk_full, delays, disabled, foreign_node, lapses, lacks_address,
-                       seen_directly, recent_writes, recent_timers, promotable_observers,
-                       slow_observers, pending_write_ms, keeper_hung))
+                      (saves, timers, round_trips, names, troubled_services, notes, runners,
+                       foreign_names, disk_full, delays, disabled, foreign_node, lapses,
+                       lacks_address, seen_directly, recent_writes, recent_timers,
+                       promotable_observers, slow_observers, pending_write_ms, keeper_hung))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
@@ -47,6 +47,8 @@ BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 
 namespace json {
 
+template <>
+inline constexpr std::string_view json_key<&Diagnostics::troubled_services> = "ill_names";
 template <>
 inline constexpr std::string_view json_key<&Status::fingerprints> = "job";
 template <>
@@ -110,7 +112,8 @@ std::expected<Status, WireError> parse_status(std::string_view json) {
 }
 
 std::optional<std::string> validate(const Diagnostics& diagnostics) {
-  for (const auto& all : {diagnostics.names, diagnostics.ill_names, diagnostics.foreign_names}) {
+  for (const auto& all :
+       {diagnostics.names, diagnostics.troubled_services, diagnostics.foreign_names}) {
     const auto wrong = std::ranges::find_if_not(all, names::is_valid_name);
     if (wrong != all.end()) return wire::quoted(*wrong) + " is not a valid service name";
   }

@@ -140,9 +140,9 @@ struct Diagnostics {
   std::vector<RoundTrip> round_trips{};
   /// The services that have a runner (a `run --name` process) on the node's machine.
   std::vector<std::string> names{};
-  /// The services in `names` that this machine currently cannot run, for example because a health
-  /// check is failing.
-  std::vector<std::string> ill_names{};
+  /// The services that are in trouble on this machine, for example because a health check is
+  /// failing, the runner has failed, or a stop has failed.
+  std::vector<std::string> troubled_services{};
   std::vector<Note> notes{};
   std::vector<RunnerStatus> runners{};  ///< The state of each service on the node's machine.
   /// The services whose units run on this machine but use a different node or an external store.

@@ -34,8 +34,8 @@ std::string cordon_text(const std::vector<std::string>& cordoned) {
 /// True if some machine has a runner for the service but is temporarily refusing to take it.
 bool is_refused_somewhere(const Evidence& it, const std::string& name) {
   return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
-    const auto& ill = member->diagnostics.ill_names;
-    return std::ranges::find(ill, name) != ill.end();
+    const auto& troubled = member->diagnostics.troubled_services;
+    return std::ranges::find(troubled, name) != troubled.end();
   });
 }
 
@@ -164,7 +164,7 @@ void note_job_doubts(const ProbeResults& results, Findings& found) {
 void find_unhealthy_services(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
     const std::string& address = member->status->address;
-    for (const std::string& name : member->diagnostics.ill_names) {
+    for (const std::string& name : member->diagnostics.troubled_services) {
       const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
       // Already reported as down, with the reason.
       const bool is_listed = shared != it.results.services.end() && !shared->disabled;

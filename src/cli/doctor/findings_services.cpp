@@ -301,10 +301,10 @@ void note_services(const ProbedNodes& members, Findings& found) {
       return it.second->state == names::ServiceState::waiting;
     });
     for (const auto& [node, runner] : runners) {
-      const bool is_ill = std::ranges::count(node->diagnostics.ill_names, name) > 0;
+      const bool is_troubled = std::ranges::count(node->diagnostics.troubled_services, name) > 0;
       const bool is_spare = runner->state == names::ServiceState::waiting ||
                             (runner->unready && has_spare && wire::expects_spare(*runner));
-      if (is_spare && !runner->why.empty() && !is_ill) {
+      if (is_spare && !runner->why.empty() && !is_troubled) {
         std::string text = fmt::format("reports for service {}: {}", name, runner->why);
         // A runner that is ready has a reason only after a failure.
         if (!runner->unready) {

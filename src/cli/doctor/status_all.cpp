@@ -192,7 +192,7 @@ void add_names_not_taken(const ParsedCommand& call, ProbeResults& results) {
            results.services.end();
   };
   for (const ProbedNode* const member : responding_members(results)) {
-    if (std::ranges::none_of(member->diagnostics.ill_names, is_new)) continue;
+    if (std::ranges::none_of(member->diagnostics.troubled_services, is_new)) continue;
     for (wire::ServiceStatus& it : probe_services(call.values, discovery_timeout, *member)) {
       if (is_new(it.name)) results.services.push_back(std::move(it));
     }

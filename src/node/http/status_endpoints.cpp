@@ -81,8 +81,8 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   figures.disk_full = os::is_disk_full(inputs.context.directory.path());
   for (const auto& [name, runner] : inputs.local.local_runners()) {
     figures.runners.push_back(runner.at(net::Loop::now()));
-    // Older versions of `status --all` read only `ill_names`.
-    if (inputs.local.needs_attention(runner.status)) figures.ill_names.push_back(name);
+    // Older versions of `status --all` read only this list.
+    if (inputs.local.needs_attention(runner.status)) figures.troubled_services.push_back(name);
   }
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
   const auto& other = inputs.observed.foreign_cluster;

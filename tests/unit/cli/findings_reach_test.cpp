@@ -258,7 +258,7 @@ TEST(Reach, machine_that_cannot_run_a_service_is_reported) {
   ProbeResults results = test::three_nodes();
   results.services = {on_b("mail"),
                       {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
-  results.nodes[2].diagnostics.ill_names = {"mail", "web"};
+  results.nodes[2].diagnostics.troubled_services = {"mail", "web"};
   EXPECT_THAT(told(results),
               ElementsAre("b:4001 reports that web is down: c:4001: its on-duck hook fails",
                           "c:4001 cannot run mail $ duckduckgoose status "

@@ -383,7 +383,7 @@ TEST(Findings, report_services_that_are_down_or_have_no_spare) {
 
 TEST(Findings, report_a_machine_that_cannot_run_a_service) {
   ProbeResults results = test::three_nodes();
-  results.nodes[1].diagnostics.ill_names = {"mail"};
+  results.nodes[1].diagnostics.troubled_services = {"mail"};
   EXPECT_THAT(texts_in(results), ElementsAre("name_unhealthy: b:4001 cannot run mail $ "
                                              "duckduckgoose status --name mail b:4001"));
 }

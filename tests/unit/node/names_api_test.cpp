@@ -164,7 +164,7 @@ TEST_F(SharedNames, holder_reports_a_failing_service_as_unhealthy) {
               HasSubstr("\nduckduckgoose_name_healthy{name=\"mail\"} 0\n"));
   const auto figures = wire::parse_status(cluster.ask("b", "GET", "/status?figures").body)->figures;
   EXPECT_EQ(figures->names, std::vector<std::string>{"mail"});
-  EXPECT_EQ(figures->ill_names, figures->names);
+  EXPECT_EQ(figures->troubled_services, figures->names);
   runner.report("");
   ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == true; }));
 }
