@@ -39,7 +39,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        cause_parts, since, since_ms, was_goose_ms, sequence, healthy,
                        on_duck_failure, draining, guarded, containment, fingerprints, has_vip,
                        frees_vip, vip_trouble, undone, insecure, secure, promise_ms, protocol,
-                       version, started, starts, figures, held_for_ms, confirmed))
+                       version, started, starts, diagnostics, held_for_ms, confirmed))
 BOOST_DESCRIBE_STRUCT(MembersPage, (), (members, next))
 BOOST_DESCRIBE_STRUCT(Reach, (), (reached, why))
 BOOST_DESCRIBE_STRUCT(ChangeResponse, (), (in_force, detail))
@@ -47,6 +47,8 @@ BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 
 namespace json {
 
+template <>
+inline constexpr std::string_view json_key<&Status::diagnostics> = "figures";
 template <>
 inline constexpr std::string_view json_key<&Diagnostics::troubled_services> = "ill_names";
 template <>

@@ -253,7 +253,7 @@ struct Status {
   std::optional<WallTime> started{};
   std::uint64_t starts = 0;
   /// Diagnostic data for `status --all`. Set only if the request asked for it.
-  std::optional<Diagnostics> figures{};
+  std::optional<Diagnostics> diagnostics{};
   /// How long this node is guaranteed not to be replaced as the goose. Set only if the request
   /// asked for a `hold`.
   std::optional<std::uint64_t> held_for_ms{};

@@ -69,9 +69,9 @@ Expected<int> ask_change(const ParsedCommand& call, const TargetNode& node, std:
       send_request(*by_operator, method, with_node_check(*by_operator, target), body), consequence);
 }
 
-/// The goose's status with its figures, relayed if this machine cannot reach the goose. If that
+/// The goose's status with its diagnostics, relayed if this machine cannot reach the goose. If that
 /// fails too, the result is the status in `known`.
-wire::Status goose_status_with_figures(const GooseResponse& known) {
+wire::Status goose_status_with_diagnostics(const GooseResponse& known) {
   const wire::Status& status = known.status;
   if (!status.goose) return status;
   const NodeId goose = status.goose->id;
@@ -88,10 +88,10 @@ Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& node, Nod
   if (!own) return std::unexpected(own.error());
   const auto goose = fetch_goose_status(call.values, node, std::move(own->status));
   if (!goose) return std::unexpected(goose.error());
-  const wire::Status status = goose_status_with_figures(*goose);
+  const wire::Status status = goose_status_with_diagnostics(*goose);
   const FaultTolerance tolerance = tolerance_without(status, gone);
   // Scripts rely on needing no confirmation if there is an observer, even one that cannot vote, so
-  // the risk is judged without the figures.
+  // the risk is judged without the diagnostics.
   if (is_removal_risky(goose->status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
     if (!is_silent) print_line(removal_warning(status, gone));

@@ -209,8 +209,8 @@ Expected<void> check_on_duck_hooks(const Values& values, const std::vector<Held>
   std::set<std::string> fine;
   if (const auto there = make_target(values, held.front().address, goose_query_timeout)) {
     const auto response = fetch(*there, "/status?figures", wire::parse_status);
-    const auto figures = response ? response->second.figures : std::nullopt;
-    for (const wire::RunnerStatus& it : figures.value_or(wire::Diagnostics{}).runners) {
+    const auto diagnostics = response ? response->second.diagnostics : std::nullopt;
+    for (const wire::RunnerStatus& it : diagnostics.value_or(wire::Diagnostics{}).runners) {
       if (!it.stop_failed) fine.insert(it.name);
     }
   }
@@ -286,10 +286,10 @@ std::optional<Obstacle> obstacle_to_service(const OtherMember& member, const std
   using enum names::ServiceState;
   const std::string& address = member.listed.address;
   if (!member.status) return Obstacle{name, address + " is unreachable"};
-  const wire::Diagnostics figures = member.status->figures.value_or(wire::Diagnostics{});
-  const auto runner = std::ranges::find(figures.runners, name, &wire::RunnerStatus::name);
-  const bool has_state = runner != figures.runners.end();
-  if (!has_state && std::ranges::count(figures.names, name) == 0) return std::nullopt;
+  const wire::Diagnostics diagnostics = member.status->diagnostics.value_or(wire::Diagnostics{});
+  const auto runner = std::ranges::find(diagnostics.runners, name, &wire::RunnerStatus::name);
+  const bool has_state = runner != diagnostics.runners.end();
+  if (!has_state && std::ranges::count(diagnostics.names, name) == 0) return std::nullopt;
   const std::string why = has_state && !runner->why.empty() ? " (" + runner->why + ")" : "";
   const names::ServiceState state = has_state ? runner->state : unknown;
   return Obstacle{name, address + " is not taking over" + why,

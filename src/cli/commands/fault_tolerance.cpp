@@ -9,7 +9,8 @@ namespace {
 
 /// An older goose does not say which observers it could promote, so any of them is assumed to do.
 bool has_promotable_observer(const wire::Status& status) {
-  const auto promotable = status.figures ? status.figures->promotable_observers : std::nullopt;
+  const auto promotable =
+      status.diagnostics ? status.diagnostics->promotable_observers : std::nullopt;
   return promotable.value_or(status.observers.value_or(0)) > 0;
 }
 

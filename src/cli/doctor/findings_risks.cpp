@@ -26,17 +26,18 @@ std::string share_text(const wire::SlowEventCounts& slowness, const std::string&
          verb + " more than " + wire::format_duration(promise / 10);
 }
 
-std::string slow_writes_text(const wire::Diagnostics& figures, Duration promise) {
-  if (figures.recent_writes)
-    return share_text(*figures.recent_writes, "recent writes", "took", promise);
-  return "since the node started, " + share_text(figures.saves, "writes", "took", promise);
+std::string slow_writes_text(const wire::Diagnostics& diagnostics, Duration promise) {
+  if (diagnostics.recent_writes)
+    return share_text(*diagnostics.recent_writes, "recent writes", "took", promise);
+  return "since the node started, " + share_text(diagnostics.saves, "writes", "took", promise);
 }
 
-std::string late_timers_text(const wire::Diagnostics& figures, Duration promise) {
+std::string late_timers_text(const wire::Diagnostics& diagnostics, Duration promise) {
   const std::string period =
-      figures.recent_timers ? "in the last " + wire::format_duration(wire::RecentHistogram::window)
-                            : "since the node started";
-  const wire::SlowEventCounts timers = figures.recent_timers.value_or(figures.timers);
+      diagnostics.recent_timers
+          ? "in the last " + wire::format_duration(wire::RecentHistogram::window)
+          : "since the node started";
+  const wire::SlowEventCounts timers = diagnostics.recent_timers.value_or(diagnostics.timers);
   return period + ", " + share_text(timers, "internal timers", "were delayed by", promise);
 }
 
@@ -101,9 +102,9 @@ void find_slow(const Evidence& it, Findings& found) {
   constexpr std::uint64_t timers_part = 10;
   for (const ProbedNode* const member : it.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
-    const wire::Diagnostics& figures = member->diagnostics;
-    const wire::SlowEventCounts saves = figures.recent_writes.value_or(figures.saves);
-    const wire::SlowEventCounts timers = figures.recent_timers.value_or(figures.timers);
+    const wire::Diagnostics& diagnostics = member->diagnostics;
+    const wire::SlowEventCounts saves = diagnostics.recent_writes.value_or(diagnostics.saves);
+    const wire::SlowEventCounts timers = diagnostics.recent_timers.value_or(diagnostics.timers);
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
     const bool is_next = it.goose && may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
@@ -111,15 +112,15 @@ void find_slow(const Evidence& it, Findings& found) {
       found.add("slow_disk", member->address,
                 "has a disk that is not responding, so it cannot take part in an election: a write "
                 "has been pending for " +
-                    duration_text(*figures.pending_write_ms),
+                    duration_text(*diagnostics.pending_write_ms),
                 {"journalctl -k -n 30", true});
     } else if (saves.slow > 1 && saves.slow * saves_part >= saves.all) {
       found.add("slow_disk", member->address,
-                "has a slow disk: " + slow_writes_text(figures, promise), cordon);
+                "has a slow disk: " + slow_writes_text(diagnostics, promise), cordon);
     }
     if (timers.slow > 1 && timers.slow * timers_part >= timers.all) {
       found.add("busy", member->address,
-                "is on an overloaded machine: " + late_timers_text(figures, promise), cordon);
+                "is on an overloaded machine: " + late_timers_text(diagnostics, promise), cordon);
     }
     find_slow_voters(it, *member, found);
   }

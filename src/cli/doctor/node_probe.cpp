@@ -121,7 +121,7 @@ void ask_for_status(const NodeProbe& probe, ProbedNode& node) {
         {QueryError::bad_response, "reports an invalid address: " + wire::quoted(status->address)});
   }
   node.id = status->id;  // a host that has lost its data responds with a new ID
-  node.diagnostics = status->figures.value_or(wire::Diagnostics{});
+  node.diagnostics = status->diagnostics.value_or(wire::Diagnostics{});
   node.status = *std::move(status);
   node.body = *std::move(body);
 }

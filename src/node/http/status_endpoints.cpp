@@ -52,7 +52,7 @@ wire::Histogram recent_write_latency(const StatusInputs& inputs) {
   return writes.latency(net::Loop::now());
 }
 
-wire::Diagnostics figures_of(const StatusInputs& inputs) {
+wire::Diagnostics diagnostics_of(const StatusInputs& inputs) {
   const Configuration& config = inputs.engine.config();
   const auto slowness_in = [&config](const wire::Histogram& all) {
     const auto& bounds = wire::Histogram::bounds;
@@ -60,64 +60,65 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
     return wire::SlowEventCounts{.all = all.counts().front() + count_above(all, 0),
                                  .slow = count_above(all, static_cast<std::size_t>(limit))};
   };
-  wire::Diagnostics figures{.saves = slowness_in(inputs.engine.save_latency()),
-                            .timers = slowness_in(inputs.context.loop.delays()),
-                            .delays = true,
-                            .recent_writes = slowness_in(recent_write_latency(inputs)),
-                            .recent_timers = slowness_in(inputs.context.loop.recent_delays())};
+  wire::Diagnostics diagnostics{.saves = slowness_in(inputs.engine.save_latency()),
+                                .timers = slowness_in(inputs.context.loop.delays()),
+                                .delays = true,
+                                .recent_writes = slowness_in(recent_write_latency(inputs)),
+                                .recent_timers = slowness_in(inputs.context.loop.recent_delays())};
   for (const Metrics::RoundTrip& it : inputs.metrics.round_trips) {
-    if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
+    if (it.took && config.has(it.voter)) diagnostics.round_trips.push_back({it.voter, *it.took});
   }
-  show_promotable_observers(inputs, figures, net::Loop::now());
-  figures.lacks_address = config.has(inputs.engine.id()) && lacks_own_address(inputs.context);
+  show_promotable_observers(inputs, diagnostics, net::Loop::now());
+  diagnostics.lacks_address = config.has(inputs.engine.id()) && lacks_own_address(inputs.context);
   for (const Member& it : config.members) {
     if (inputs.local.member_addresses().is_seen_directly(it.id))
-      figures.seen_directly.push_back(it.id);
+      diagnostics.seen_directly.push_back(it.id);
   }
-  figures.foreign_names = inputs.local.units().foreign();
-  figures.lapses = inputs.local.lapses().recent();
+  diagnostics.foreign_names = inputs.local.units().foreign();
+  diagnostics.lapses = inputs.local.lapses().recent();
   if (const auto took = inputs.context.history.pending_write())
-    figures.pending_write_ms = ms_of(*took);
-  figures.disk_full = os::is_disk_full(inputs.context.directory.path());
+    diagnostics.pending_write_ms = ms_of(*took);
+  diagnostics.disk_full = os::is_disk_full(inputs.context.directory.path());
   for (const auto& [name, runner] : inputs.local.local_runners()) {
-    figures.runners.push_back(runner.at(net::Loop::now()));
+    diagnostics.runners.push_back(runner.at(net::Loop::now()));
     // Older versions of `status --all` read only this list.
-    if (inputs.local.needs_attention(runner.status)) figures.troubled_services.push_back(name);
+    if (inputs.local.needs_attention(runner.status)) diagnostics.troubled_services.push_back(name);
   }
-  for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
+  for (const DisabledName& it : config.disabled) diagnostics.disabled.push_back(it.name);
   const auto& other = inputs.observed.foreign_cluster;
   if (other && other->is_recent(net::Loop::now())) {
-    figures.foreign_node = wire::ForeignNode{other->what.address, other->what.their_id};
+    diagnostics.foreign_node = wire::ForeignNode{other->what.address, other->what.their_id};
   }
   const auto old_kernel = os::old_kernel_warning();
   for (const auto& [name, entry] : inputs.local.agent().entries()) {
     if (entry.runners.empty() || inputs.local.is_local_job(name)) continue;
-    figures.names.push_back(name);
+    diagnostics.names.push_back(name);
     const names::Report report = inputs.local.report_for(name);
     for (const std::string& it : report.notes) {
-      if (it != old_kernel) figures.notes.push_back({name, it});  // once per machine is enough
+      if (it != old_kernel) diagnostics.notes.push_back({name, it});  // once per machine is enough
     }
     if (std::string note = inputs.local.units().warning_for(name); !note.empty()) {
-      figures.notes.push_back({name, std::move(note)});
+      diagnostics.notes.push_back({name, std::move(note)});
     }
   }
-  if (auto note = inputs.local.refusal_note()) figures.notes.push_back(*std::move(note));
+  if (auto note = inputs.local.refusal_note()) diagnostics.notes.push_back(*std::move(note));
   if (const auto& workload = inputs.context.settings.workload) {
-    figures.keeper_hung = inputs.context.keeper.is_hung(net::Loop::now());
-    for (const std::string& it : workload->notes()) figures.notes.push_back({std::nullopt, it});
+    diagnostics.keeper_hung = inputs.context.keeper.is_hung(net::Loop::now());
+    for (const std::string& it : workload->notes()) diagnostics.notes.push_back({std::nullopt, it});
   } else if (old_kernel) {
-    figures.notes.push_back({std::nullopt, *old_kernel});
+    diagnostics.notes.push_back({std::nullopt, *old_kernel});
   }
   if (inputs.context.settings.witness && inputs.engine.record().node.may_lead) {
-    figures.notes.push_back({std::nullopt,
-                             "DUCK_WITNESS is ignored because it was set after the node's first "
-                             "start; see the node's log for the fix"});
+    diagnostics.notes.push_back(
+        {std::nullopt,
+         "DUCK_WITNESS is ignored because it was set after the node's first "
+         "start; see the node's log for the fix"});
   }
   if (std::string note = inputs.local.units().warning_for_node(); !note.empty()) {
-    figures.notes.push_back({std::nullopt, std::move(note)});
+    diagnostics.notes.push_back({std::nullopt, std::move(note)});
   }
-  for (const std::string& it : inputs.work.notes()) figures.notes.push_back({std::nullopt, it});
-  return figures;
+  for (const std::string& it : inputs.work.notes()) diagnostics.notes.push_back({std::nullopt, it});
+  return diagnostics;
 }
 
 }  // namespace
@@ -196,7 +197,7 @@ std::uint64_t StatusEndpoints::grant_hold(const std::string& name, std::uint64_t
   });
 }
 
-/// A status that includes a hold or figures, which the cached status lacks.
+/// A status that includes a hold or diagnostics, which the cached status lacks.
 net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held_for_ms,
                                                bool with_diagnostics) {
   const Instant now = net::Loop::now();  // read once, or the claim could expire between its uses
@@ -204,7 +205,7 @@ net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held
   status.held_for_ms = hold_to_report(status.mode, held_for_ms);
   if (with_diagnostics && status.promise_ms) {
     local_.refresh_units();
-    status.figures = figures_of(inputs_);
+    status.diagnostics = diagnostics_of(inputs_);
   }
   net::Response answer{.body = wire::to_json(status)};
   answer.valid_until = claim_deadline(engine_, now);

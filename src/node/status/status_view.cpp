@@ -355,7 +355,7 @@ wire::MembersPage members_of(const StatusInputs& inputs, NodeId after, std::size
   return page;
 }
 
-void show_promotable_observers(const StatusInputs& inputs, wire::Diagnostics& figures,
+void show_promotable_observers(const StatusInputs& inputs, wire::Diagnostics& diagnostics,
                                Instant now) {
   if (!inputs.engine.leads(now)) return;
   const Configuration& config = inputs.engine.config();
@@ -375,11 +375,11 @@ void show_promotable_observers(const StatusInputs& inputs, wire::Diagnostics& fi
       ++promotable;
     }
   }
-  figures.promotable_observers = promotable;
+  diagnostics.promotable_observers = promotable;
   const bool lacks_replacement = is_voter_missing && promotable == 0;
   const bool has_room_for_pair = std::ssize(config.members) + 2 <= config.limits.voters;
   const bool lacks_pair = has_room_for_pair && promotable < 2 && promotable + slow.size() >= 2;
-  if (lacks_replacement || lacks_pair) figures.slow_observers = std::move(slow);
+  if (lacks_replacement || lacks_pair) diagnostics.slow_observers = std::move(slow);
 }
 
 wire::Status node_status(const StatusInputs& inputs) {

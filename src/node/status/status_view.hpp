@@ -111,8 +111,9 @@ struct StatusInputs {
 /// A status with only the keys that describe this node. Every name's status shares these values.
 [[nodiscard]] wire::Status node_status(const StatusInputs& inputs);
 
-/// On the goose, adds to `figures` which observers can and cannot become voters.
-void show_promotable_observers(const StatusInputs& inputs, wire::Diagnostics& figures, Instant now);
+/// On the goose, adds to `diagnostics` which observers can and cannot become voters.
+void show_promotable_observers(const StatusInputs& inputs, wire::Diagnostics& diagnostics,
+                               Instant now);
 
 /// The first `limit` known nodes with an ID greater than `after`, in ascending order. The known
 /// nodes include this one if it is in a cluster.

@@ -70,10 +70,10 @@ TEST(FaultTolerance, after_a_removal_does_not_count_on_a_slow_voter) {
 
 TEST(FaultTolerance, after_a_removal_counts_only_on_an_observer_that_can_be_promoted) {
   wire::Status status = status_with(3, 1, true);
-  status.figures = wire::Diagnostics{.promotable_observers = 0};
+  status.diagnostics = wire::Diagnostics{.promotable_observers = 0};
   EXPECT_EQ(tolerance_without(status, NodeId{silent}).after, 0U);
   EXPECT_TRUE(is_removal_risky(status, NodeId{silent}));
-  status.figures->promotable_observers = 1;
+  status.diagnostics->promotable_observers = 1;
   EXPECT_EQ(tolerance_without(status, NodeId{silent}).after, 1U);
 }
 

@@ -52,13 +52,15 @@ TEST(SlowVoter, gets_an_election_timeout_that_suits_the_slowest_and_that_the_clu
 
 TEST(SlowMachine, is_judged_by_the_recent_past) {
   ProbeResults results = test::three_nodes();
-  wire::Diagnostics& figures = results.nodes[0].diagnostics;
-  figures.saves = figures.timers = {.all = 1000, .slow = 2};
-  figures.recent_writes = figures.recent_timers = wire::SlowEventCounts{.all = 8, .slow = 2};
+  wire::Diagnostics& diagnostics = results.nodes[0].diagnostics;
+  diagnostics.saves = diagnostics.timers = {.all = 1000, .slow = 2};
+  diagnostics.recent_writes = diagnostics.recent_timers =
+      wire::SlowEventCounts{.all = 8, .slow = 2};
   EXPECT_THAT(diagnose(results).at(0).what, testing::HasSubstr("2 of 8 recent writes took"));
   EXPECT_THAT(diagnose(results).at(1).what, testing::HasSubstr("in the last 15 s, 2 of 8"));
-  figures.saves = figures.timers = {.all = 9, .slow = 8};
-  figures.recent_writes = figures.recent_timers = wire::SlowEventCounts{.all = 2, .slow = 1};
+  diagnostics.saves = diagnostics.timers = {.all = 9, .slow = 8};
+  diagnostics.recent_writes = diagnostics.recent_timers =
+      wire::SlowEventCounts{.all = 2, .slow = 1};
   EXPECT_THAT(commands_in(results), testing::IsEmpty());
 }
 

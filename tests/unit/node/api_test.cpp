@@ -42,15 +42,15 @@ TEST_F(ThreeNodes, report_their_role_and_the_cluster_in_status) {
   EXPECT_FALSE(duck->lease_ms.has_value());
 }
 
-TEST_F(ThreeNodes, include_figures_in_status_only_on_request) {
+TEST_F(ThreeNodes, include_diagnostics_in_status_only_on_request) {
   ASSERT_TRUE(cluster.until([&] {
     const auto goose = wire::parse_status(cluster.ask("a", "GET", "/status?figures").body);
-    return goose && goose->figures && goose->figures->round_trips.size() == 2;
+    return goose && goose->diagnostics && goose->diagnostics->round_trips.size() == 2;
   }));
   const auto duck = wire::parse_status(cluster.ask("b", "GET", "/status?figures").body);
-  EXPECT_GT(duck->figures->saves.all, 0U);
-  EXPECT_TRUE(duck->figures->round_trips.empty());
-  EXPECT_FALSE(wire::parse_status(cluster.ask("b", "GET", "/status").body)->figures);
+  EXPECT_GT(duck->diagnostics->saves.all, 0U);
+  EXPECT_TRUE(duck->diagnostics->round_trips.empty());
+  EXPECT_FALSE(wire::parse_status(cluster.ask("b", "GET", "/status").body)->diagnostics);
 }
 
 TEST_F(ThreeNodes, serve_a_quorum_confirmed_status_from_both_goose_and_duck) {

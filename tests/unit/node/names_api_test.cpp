@@ -162,9 +162,10 @@ TEST_F(SharedNames, holder_reports_a_failing_service_as_unhealthy) {
   EXPECT_EQ(status("a", "mail").cause, "");
   EXPECT_THAT(cluster.ask("b", "GET", "/metrics").body,
               HasSubstr("\nduckduckgoose_name_healthy{name=\"mail\"} 0\n"));
-  const auto figures = wire::parse_status(cluster.ask("b", "GET", "/status?figures").body)->figures;
-  EXPECT_EQ(figures->names, std::vector<std::string>{"mail"});
-  EXPECT_EQ(figures->troubled_services, figures->names);
+  const auto diagnostics =
+      wire::parse_status(cluster.ask("b", "GET", "/status?figures").body)->diagnostics;
+  EXPECT_EQ(diagnostics->names, std::vector<std::string>{"mail"});
+  EXPECT_EQ(diagnostics->troubled_services, diagnostics->names);
   runner.report("");
   ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == true; }));
 }

@@ -150,7 +150,7 @@ TEST_P(BehindNat, node_relays_queries_to_a_connected_node) {
   const auto status = wire::parse_status(cluster.get(0, peer + "/status").body);
   ASSERT_TRUE(status);
   EXPECT_EQ(status->id, id);
-  EXPECT_TRUE(status->figures);
+  EXPECT_TRUE(status->diagnostics);
   EXPECT_TRUE(wire::parse_history(cluster.get(0, peer + "/history").body));
   EXPECT_TRUE(wire::parse_names(cluster.get(0, peer + "/names").body));
   for (const std::string& bad : {peer, peer + "/metrics", std::string{"/peers/n3/status"}}) {
@@ -170,19 +170,21 @@ TEST(LostAddress, is_reported_by_a_voter_that_still_announces_it) {
       it.settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
     if (is_explicit) cluster.nodes[1].settings.advertise = "10.0.0.2:4001";
     for (const std::size_t place : StartOrder{0, 1, 2}) ASSERT_TRUE(cluster.nodes.start(place));
-    const auto figures = [&](std::size_t place) {
-      return wire::parse_status(cluster.get(place, "/status?figures").body).value().figures.value();
+    const auto diagnostics = [&](std::size_t place) {
+      return wire::parse_status(cluster.get(place, "/status?figures").body)
+          .value()
+          .diagnostics.value();
     };
     cluster.nodes.run_for(20s);
-    EXPECT_FALSE(figures(1).lacks_address);
+    EXPECT_FALSE(diagnostics(1).lacks_address);
     cluster.nodes.cut_power(1);
     cluster.nodes.move(1);
     ASSERT_TRUE(cluster.nodes.start(1));
     cluster.nodes.run_for(20s);
     ASSERT_TRUE(cluster.nodes.agree());
-    EXPECT_EQ(figures(1).lacks_address, !is_explicit);
-    EXPECT_FALSE(figures(0).lacks_address);
-    EXPECT_THAT(figures(0).seen_directly, ::testing::Contains(cluster.nodes.status(1).id));
+    EXPECT_EQ(diagnostics(1).lacks_address, !is_explicit);
+    EXPECT_FALSE(diagnostics(0).lacks_address);
+    EXPECT_THAT(diagnostics(0).seen_directly, ::testing::Contains(cluster.nodes.status(1).id));
   }
 }
 

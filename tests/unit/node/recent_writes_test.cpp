@@ -29,11 +29,11 @@ TEST(RecentWrites, count_a_stall_once_even_if_it_delays_two_files) {
 
 /// A single node whose disk changes its speed.
 struct ChangingDisk : ::testing::Test {
-  wire::Diagnostics figures_after(Duration time, Duration sync_time) {
+  wire::Diagnostics diagnostics_after(Duration time, Duration sync_time) {
     cluster.world().faults.save_time = sync_time;
     cluster.run_for(time);
     const net::Response response = cluster.ask("a", "GET", "/status?figures");
-    return wire::parse_status(response.body).value().figures.value();
+    return wire::parse_status(response.body).value().diagnostics.value();
   }
 
   TestCluster cluster;
@@ -42,17 +42,17 @@ struct ChangingDisk : ::testing::Test {
 TEST_F(ChangingDisk, slow_start_is_forgotten_except_in_the_totals) {
   cluster.world().faults.save_time = 120ms;
   cluster.found({"a"}, 1);
-  const wire::Diagnostics young = figures_after(5s, 120ms);
+  const wire::Diagnostics young = diagnostics_after(5s, 120ms);
   EXPECT_GE(young.recent_writes.value().slow, 2U);
-  const wire::Diagnostics old = figures_after(8min, 1ms);
+  const wire::Diagnostics old = diagnostics_after(8min, 1ms);
   EXPECT_EQ(old.recent_writes, (wire::SlowEventCounts{.all = 8, .slow = 0}));
   EXPECT_EQ(old.saves, young.saves);
 }
 
 TEST_F(ChangingDisk, slowness_is_noticed_although_the_node_is_idle) {
   cluster.found({"a"}, 1);
-  EXPECT_EQ(figures_after(8min + 30s, 30ms).recent_writes.value().slow, 0U);
-  const wire::Diagnostics slow = figures_after(2min, 120ms);
+  EXPECT_EQ(diagnostics_after(8min + 30s, 30ms).recent_writes.value().slow, 0U);
+  const wire::Diagnostics slow = diagnostics_after(2min, 120ms);
   EXPECT_EQ(slow.recent_writes, (wire::SlowEventCounts{.all = 8, .slow = 2}));
   EXPECT_EQ(slow.saves.slow, 0U);
 }

@@ -9,7 +9,10 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 std::vector<wire::Lapse> lapses_of(DisturbedCluster& it) {
-  return wire::parse_status(it.get(it.holder, "/status?figures")).value().figures.value().lapses;
+  return wire::parse_status(it.get(it.holder, "/status?figures"))
+      .value()
+      .diagnostics.value()
+      .lapses;
 }
 
 TEST(LapsedService, stops_cleanly_under_a_renewed_lease_and_restarts_in_place) {

@@ -257,29 +257,29 @@ struct WipedWitness : SlowWitness {
     return result.value();
   }
 
-  wire::Diagnostics figures() {
+  wire::Diagnostics diagnostics() {
     return wire::parse_status(ask_goose(net::Method::get, "/status?figures"))
         .value()
-        .figures.value();
+        .diagnostics.value();
   }
 };
 
 TEST_F(WipedWitness, is_reported_as_too_slow_until_the_election_timeout_is_raised) {
-  EXPECT_EQ(figures().promotable_observers, 0U);
-  EXPECT_EQ(figures().slow_observers.at(0).id, it.nodes[2].node->id());
+  EXPECT_EQ(diagnostics().promotable_observers, 0U);
+  EXPECT_EQ(diagnostics().slow_observers.at(0).id, it.nodes[2].node->id());
   ask_goose(net::Method::post, "/settings", R"({"promise_ms":4000})");
   EXPECT_EQ(after(10s, 250).tolerates, 1U);
-  EXPECT_TRUE(figures().slow_observers.empty());
+  EXPECT_TRUE(diagnostics().slow_observers.empty());
 }
 
 TEST_F(WipedWitness, is_reported_with_a_single_voter_only_if_more_voters_are_wanted) {
   ask_goose(net::Method::post, "/settings", R"({"voters":1})");
   ASSERT_EQ(after(5s, 250).voters, 1U);
-  EXPECT_TRUE(figures().slow_observers.empty());
+  EXPECT_TRUE(diagnostics().slow_observers.empty());
   ask_goose(net::Method::post, "/settings", R"({"voters":3})");
   ASSERT_EQ(after(5s, 250).voters, 1U);
-  EXPECT_EQ(figures().promotable_observers, 1U);
-  EXPECT_EQ(figures().slow_observers.size(), 1U);
+  EXPECT_EQ(diagnostics().promotable_observers, 1U);
+  EXPECT_EQ(diagnostics().slow_observers.size(), 1U);
 }
 
 TEST_F(WipedWitness, joins_a_single_voter_without_making_its_lease_look_short) {

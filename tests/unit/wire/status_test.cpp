@@ -118,7 +118,7 @@ TEST(Status, puts_the_hold_and_confirm_results_last) {
 
 TEST(Status, writes_and_reads_its_diagnostics_under_the_released_keys) {
   Status status = example();
-  status.figures = Diagnostics{.names = {"mail", "web"}, .troubled_services = {"web"}};
+  status.diagnostics = Diagnostics{.names = {"mail", "web"}, .troubled_services = {"web"}};
   const std::string json = to_json(status);
   EXPECT_TRUE(json.contains(R"("starts":3,"figures":{)")) << json;
   EXPECT_TRUE(json.contains(R"("names":["mail","web"],"ill_names":["web"])")) << json;
