@@ -93,33 +93,34 @@ std::expected<NameStatus, WireError> parse_name_status(std::string_view name,
   return NameStatus{*std::move(status)};
 }
 
-std::optional<std::string> validate(const ServiceStatus& name) {
-  if (names::is_valid_name(name.name)) return std::nullopt;
-  return "name: " + wire::quoted(name.name) + " is not a valid service name";
+std::optional<std::string> validate(const ServiceStatus& service) {
+  if (names::is_valid_name(service.name)) return std::nullopt;
+  return "name: " + wire::quoted(service.name) + " is not a valid service name";
 }
 
-std::string describe_trouble(const ServiceStatus& name) {
-  if (name.cause) return *name.cause;
-  if (!name.free_in_ms) return {};
+std::string describe_trouble(const ServiceStatus& service) {
+  if (service.cause) return *service.cause;
+  if (!service.free_in_ms) return {};
   static constexpr std::uint64_t shown_max = 3'600'000;  // the value comes from external input
   const auto text_of = [](std::uint64_t ms) {
     return format_duration(std::chrono::milliseconds{std::min(ms, shown_max)});
   };
-  const std::string left = text_of(*name.free_in_ms);
+  const std::string left = text_of(*service.free_in_ms);
   const std::string delay =
-      name.delay_ms ? "the " + text_of(*name.delay_ms) + " takeover delay" : "";
+      service.delay_ms ? "the " + text_of(*service.delay_ms) + " takeover delay" : "";
   const std::string takeover = "; another machine can take over in " + left +
                                (delay.empty() ? "" : ", when " + delay + " ends");
-  if (name.stopping) {
-    return name.stopping->address.value_or(short_id(name.stopping->id)) +
+  if (service.stopping) {
+    return service.stopping->address.value_or(short_id(service.stopping->id)) +
            " has not confirmed that the service has stopped" + takeover;
   }
-  if (!name.goose) {
+  if (!service.goose) {
     return "waiting another " + left +
            (delay.empty() ? " in case the service is still running somewhere"
                           : " for " + delay + " to end");
   }
-  return name.goose->address.value_or(short_id(name.goose->id)) + " is not responding" + takeover;
+  return service.goose->address.value_or(short_id(service.goose->id)) + " is not responding" +
+         takeover;
 }
 
 }  // namespace duckduckgoose::wire

@@ -116,14 +116,14 @@ struct ServiceStatus {
 };
 /// Validates the name (names::is_valid_name()), because it appears in commands that users are told
 /// to run. Returns the error, or none.
-[[nodiscard]] std::optional<std::string> validate(const ServiceStatus& name);
+[[nodiscard]] std::optional<std::string> validate(const ServiceStatus& service);
 /// Explains why no machine is known to be running the service: "c:4001 is not responding; another
 /// machine can take over in 1.1 s". Empty: a machine holds the name or is about to.
-[[nodiscard]] std::string describe_trouble(const ServiceStatus& name);
+[[nodiscard]] std::string describe_trouble(const ServiceStatus& service);
 /// True if a planned move to the machine `to` would take the service from a machine whose network
 /// link is up to one whose link is down.
-[[nodiscard]] inline bool would_lose_link(const ServiceStatus& name, const WaitingNode& to) {
-  return to.link_down && name.goose && !name.link_down;
+[[nodiscard]] inline bool would_lose_link(const ServiceStatus& service, const WaitingNode& to) {
+  return to.link_down && service.goose && !service.link_down;
 }
 
 /// The response to GET /names, sorted by name. A duck fetches it from the goose in pages, because

@@ -20,15 +20,16 @@ std::string length_text(std::optional<std::uint64_t> since_ms, std::optional<boo
 }
 
 /// "spares: a:4001, b:4001 and 3 more"
-std::string waiting_text(const wire::ServiceStatus& name) {
-  if (name.waiting.empty()) return "no spare is available";
-  std::string text = joined(name.waiting, [](const wire::WaitingNode& it) {
+std::string waiting_text(const wire::ServiceStatus& service) {
+  if (service.waiting.empty()) return "no spare is available";
+  std::string text = joined(service.waiting, [](const wire::WaitingNode& it) {
     return address_or_id(it) + (it.link_down ? " (link down)" : "");
   });
-  const bool has_machine = name.goose && !name.free_in_ms;
-  const std::uint64_t waiting = name.runners - std::min<std::uint64_t>(name.runners, has_machine);
-  if (waiting > name.waiting.size()) {
-    text += " and " + std::to_string(waiting - name.waiting.size()) + " more";
+  const bool has_machine = service.goose && !service.free_in_ms;
+  const std::uint64_t waiting =
+      service.runners - std::min<std::uint64_t>(service.runners, has_machine);
+  if (waiting > service.waiting.size()) {
+    text += " and " + std::to_string(waiting - service.waiting.size()) + " more";
   }
   return (waiting == 1 ? "spare: " : "spares: ") + text;
 }
@@ -50,50 +51,51 @@ constexpr const char* differs_text =
 
 constexpr const char* link_down_text = "unreachable: the link for its virtual IP is down";
 
-std::string leaves_text(const wire::ServiceStatus& name) {
-  return "will move to another machine as soon as it has stopped on " + address_or_id(*name.goose);
+std::string leaves_text(const wire::ServiceStatus& service) {
+  return "will move to another machine as soon as it has stopped on " +
+         address_or_id(*service.goose);
 }
 
 /// Describes the service's most serious problem for an operator. Empty: there is none.
-std::string remark_on(const wire::ServiceStatus& name) {
-  if (name.disabled && !name.stopping)
-    return disabled_text(*name.disabled) + stop_trouble_suffix(name);
-  if (std::string trouble = wire::describe_trouble(name); !trouble.empty()) return trouble;
-  if (name.goose && name.leaves.value_or(false))
-    return leaves_text(name) + stop_trouble_suffix(name);
-  if (name.why) return *name.why;
-  if (name.link_down) return link_down_text;
-  if (name.differs) return differs_text;
-  const auto absent = std::ranges::find_if(name.machines, [&](const wire::MachineState& it) {
-    return it.state == names::ServiceState::failed || (it.unready && !name.spare_optional);
+std::string remark_on(const wire::ServiceStatus& service) {
+  if (service.disabled && !service.stopping)
+    return disabled_text(*service.disabled) + stop_trouble_suffix(service);
+  if (std::string trouble = wire::describe_trouble(service); !trouble.empty()) return trouble;
+  if (service.goose && service.leaves.value_or(false))
+    return leaves_text(service) + stop_trouble_suffix(service);
+  if (service.why) return *service.why;
+  if (service.link_down) return link_down_text;
+  if (service.differs) return differs_text;
+  const auto absent = std::ranges::find_if(service.machines, [&](const wire::MachineState& it) {
+    return it.state == names::ServiceState::failed || (it.unready && !service.spare_optional);
   });
-  return absent == name.machines.end() ? "" : text_of_absent(*absent);
+  return absent == service.machines.end() ? "" : text_of_absent(*absent);
 }
 
 /// True for a disabled service that no machine is holding or still stopping.
-bool is_switched_off(const wire::ServiceStatus& name) {
-  return name.disabled && !name.goose && !name.stopping;
+bool is_switched_off(const wire::ServiceStatus& service) {
+  return service.disabled && !service.goose && !service.stopping;
 }
 
 /// While the active machine is unresponsive, it is unknown whether it still holds the service.
-Table::Row row_of(const wire::ServiceStatus& name, bool shows_addresses) {
-  const std::string remark = remark_on(name);
-  const bool is_sure = name.goose && !name.free_in_ms;
-  const auto silence = name.goose ? name.goose->heard_ms : std::nullopt;
-  const names::ServiceState state = name.state.value_or(names::ServiceState::unknown);
-  const bool is_off = is_switched_off(name);
+Table::Row row_of(const wire::ServiceStatus& service, bool shows_addresses) {
+  const std::string remark = remark_on(service);
+  const bool is_sure = service.goose && !service.free_in_ms;
+  const auto silence = service.goose ? service.goose->heard_ms : std::nullopt;
+  const names::ServiceState state = service.state.value_or(names::ServiceState::unknown);
+  const bool is_off = is_switched_off(service);
   const bool is_bad = (!is_sure && !is_off) || state == names::ServiceState::failing;
   const std::string_view without_holder = is_off ? "disabled" : "nowhere";
-  Table::Row row{{.text = "  " + name.name},
-                 {.text = is_sure ? address_or_id(*name.goose) : "-"},
-                 {.text = std::string{name.goose ? wire::enum_name(state) : without_holder},
+  Table::Row row{{.text = "  " + service.name},
+                 {.text = is_sure ? address_or_id(*service.goose) : "-"},
+                 {.text = std::string{service.goose ? wire::enum_name(state) : without_holder},
                   .style = is_bad ? Style::red : Style::plain}};
   if (shows_addresses)
-    row.push_back({.text = name.vips.empty() ? "-" : abbreviate_list(name.vips, 2)});
-  row.push_back({.text = is_sure && name.token ? std::to_string(name.token->value) : "-"});
-  row.push_back(
-      {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)});
-  row.push_back({.text = std::to_string(name.runners)});
+    row.push_back({.text = service.vips.empty() ? "-" : abbreviate_list(service.vips, 2)});
+  row.push_back({.text = is_sure && service.token ? std::to_string(service.token->value) : "-"});
+  row.push_back({.text = is_sure ? length_text(service.since_ms, service.longer)
+                                 : length_text(silence, false)});
+  row.push_back({.text = std::to_string(service.runners)});
   if (!remark.empty()) row.push_back({.text = remark, .style = is_off ? Style::plain : Style::red});
   return row;
 }
@@ -130,9 +132,9 @@ std::string disabled_text(const wire::DisabledStatus& disabled) {
          (disabled.because ? ": " + *disabled.because : "");
 }
 
-std::string stop_trouble_suffix(const wire::ServiceStatus& name) {
-  if (!name.goose || name.state != names::ServiceState::stopping || !name.why) return {};
-  return "; on " + address_or_id(*name.goose) + ", " + *name.why;
+std::string stop_trouble_suffix(const wire::ServiceStatus& service) {
+  if (!service.goose || service.state != names::ServiceState::stopping || !service.why) return {};
+  return "; on " + address_or_id(*service.goose) + ", " + *service.why;
 }
 
 Expected<std::vector<wire::ServiceStatus>> fetch_services(const TargetNode& node) {
@@ -141,10 +143,10 @@ Expected<std::vector<wire::ServiceStatus>> fetch_services(const TargetNode& node
   return std::move(response->second.names);
 }
 
-std::optional<std::string> why_no_grants(const std::vector<wire::ServiceStatus>& names) {
+std::optional<std::string> why_no_grants(const std::vector<wire::ServiceStatus>& services) {
   const auto stuck = std::ranges::find_if(
-      names, [](const auto& it) { return it.cause && it.runners > 0 && !it.disabled; });
-  if (stuck == names.end()) return std::nullopt;
+      services, [](const auto& it) { return it.cause && it.runners > 0 && !it.disabled; });
+  if (stuck == services.end()) return std::nullopt;
   return "no machine can take over " + stuck->name + " right now: " + *stuck->cause;
 }
 
@@ -169,18 +171,18 @@ CommandError with_spelling_hint(TargetNode node, const std::string& name, Comman
   return why;
 }
 
-std::vector<std::string> service_table_lines(const std::vector<wire::ServiceStatus>& names,
+std::vector<std::string> service_table_lines(const std::vector<wire::ServiceStatus>& services,
                                              const Colorizer& paint) {
-  if (names.empty()) return {};
+  if (services.empty()) return {};
   std::vector<std::string> titles{"  SERVICE", "ON", "STATE", "TOKEN", "FOR", "RUNNERS"};
   const bool has_addresses =
-      std::ranges::any_of(names, [](const wire::ServiceStatus& it) { return !it.vips.empty(); });
+      std::ranges::any_of(services, [](const wire::ServiceStatus& it) { return !it.vips.empty(); });
   if (has_addresses) titles.insert(std::ranges::find(titles, "TOKEN"), "ADDRESS");
   const bool has_trouble = std::ranges::any_of(
-      names, [](const wire::ServiceStatus& it) { return !remark_on(it).empty(); });
+      services, [](const wire::ServiceStatus& it) { return !remark_on(it).empty(); });
   if (has_trouble) titles.emplace_back("TROUBLE");
   Table table{titles};
-  for (const wire::ServiceStatus& it : names) table.add(row_of(it, has_addresses));
+  for (const wire::ServiceStatus& it : services) table.add(row_of(it, has_addresses));
   return table.lines(paint);
 }
 
@@ -225,10 +227,10 @@ std::vector<std::string> service_lines(const wire::NameStatus& status,
   return lines;
 }
 
-std::vector<std::string> stranded_service_lines(const std::vector<wire::ServiceStatus>& names,
+std::vector<std::string> stranded_service_lines(const std::vector<wire::ServiceStatus>& services,
                                                 NodeId cordoned) {
   std::vector<std::string> lines;
-  for (const wire::ServiceStatus& it : names) {
+  for (const wire::ServiceStatus& it : services) {
     const bool is_there = it.goose && it.goose->id == cordoned;
     if (!is_there || !it.waiting.empty() || it.cause) continue;
     const bool has_unready = std::ranges::any_of(it.machines, &wire::MachineState::unready);

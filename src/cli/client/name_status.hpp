@@ -14,11 +14,11 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::string disabled_text(const wire::DisabledStatus& disabled);
 /// What delays the service's stop, in a form that can be appended to a sentence: "; on a:4001, a
 /// process cannot be killed". Empty: the service is not stopping, or no reason is known.
-[[nodiscard]] std::string stop_trouble_suffix(const wire::ServiceStatus& name);
+[[nodiscard]] std::string stop_trouble_suffix(const wire::ServiceStatus& service);
 /// True if no reachable machine has or expects a runner for the service, for example because the
 /// service has been removed.
-[[nodiscard]] inline bool has_no_runners(const wire::ServiceStatus& name) {
-  return !name.goose && name.waiting.empty() && name.machines.empty();
+[[nodiscard]] inline bool has_no_runners(const wire::ServiceStatus& service) {
+  return !service.goose && service.waiting.empty() && service.machines.empty();
 }
 
 /// Requests all services in the cluster, in alphabetical order. Fails like fetch().
@@ -28,7 +28,7 @@ namespace duckduckgoose::cli {
 /// a `cause` and runners. None: it is granting names. A service without runners is skipped, because
 /// its `cause` only says that the machines are refusing that service.
 [[nodiscard]] std::optional<std::string> why_no_grants(
-    const std::vector<wire::ServiceStatus>& names);
+    const std::vector<wire::ServiceStatus>& services);
 
 /// Improves `why`, an error saying that there is no node `word`. Users often type `status mail`
 /// when they mean `status --name mail`, so if `word` is a service, the returned error suggests
@@ -45,7 +45,7 @@ namespace duckduckgoose::cli {
 
 /// The table of services that `status` prints. Empty: the cluster has none.
 [[nodiscard]] std::vector<std::string> service_table_lines(
-    const std::vector<wire::ServiceStatus>& names, const Colorizer& paint);
+    const std::vector<wire::ServiceStatus>& services, const Colorizer& paint);
 
 /// The lines that `status --name` prints. `known` is the goose's entry for the service, or null if
 /// the goose could not be queried.
@@ -55,7 +55,7 @@ namespace duckduckgoose::cli {
 
 /// One line for each service that stays on the cordoned node because it has no spare.
 [[nodiscard]] std::vector<std::string> stranded_service_lines(
-    const std::vector<wire::ServiceStatus>& names, NodeId cordoned);
+    const std::vector<wire::ServiceStatus>& services, NodeId cordoned);
 
 /// Explains that `name` is a job and not a service. None: it is not a job, or the request failed.
 [[nodiscard]] std::optional<std::string> why_not_a_service(TargetNode node,

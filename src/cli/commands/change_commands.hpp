@@ -60,7 +60,7 @@ void warn_if_unverified(const Values& values, const wire::ServiceStatus& before)
 /// The extra time to wait for these services. It is their longest takeover delay, because a stop
 /// can take that long. 0: no service has a delay, or the user specified --timeout.
 [[nodiscard]] Duration extra_wait_time(const Values& values,
-                                       std::span<const wire::ServiceStatus> names);
+                                       std::span<const wire::ServiceStatus> services);
 
 /// The time from now until `end`, in whole seconds: "35 s".
 [[nodiscard]] std::string time_until(std::chrono::steady_clock::time_point end);
@@ -74,7 +74,7 @@ void warn_if_unverified(const Values& values, const wire::ServiceStatus& before)
 /// Fails with exit code 1 if one of these services is blocked by a machine whose on-duck hook is
 /// failing, in which case there is no point in waiting for it to move.
 [[nodiscard]] Expected<void> check_not_blocked(const Values& values,
-                                               std::span<const wire::ServiceStatus> names);
+                                               std::span<const wire::ServiceStatus> services);
 
 /// Finds the node that `text` refers to, like resolve_node(). Fetches the member list only if
 /// `text` is not a full ID.

@@ -28,10 +28,11 @@ constexpr Duration names_poll_interval = std::chrono::milliseconds{100};
 constexpr Duration silence_max = std::chrono::seconds{1};
 
 /// True if the service stays where it is because the links of all its spares are down.
-bool lacks_spare_with_link(const wire::ServiceStatus& name) {
-  return !name.waiting.empty() && !name.leaves.value_or(false) && !name.free_in_ms &&
-         std::ranges::all_of(name.waiting,
-                             [&name](const auto& it) { return wire::would_lose_link(name, it); });
+bool lacks_spare_with_link(const wire::ServiceStatus& service) {
+  return !service.waiting.empty() && !service.leaves.value_or(false) && !service.free_in_ms &&
+         std::ranges::all_of(service.waiting, [&service](const auto& it) {
+           return wire::would_lose_link(service, it);
+         });
 }
 
 /// The services that might still be on `node` and are due to move. Right after a change of goose,

@@ -121,10 +121,10 @@ Expected<int> hand_over(const Values& values, const TargetNode& node,
   return undone ? done : std::unexpected(undone.error());
 }
 
-Duration extra_wait_time(const Values& values, std::span<const wire::ServiceStatus> names) {
+Duration extra_wait_time(const Values& values, std::span<const wire::ServiceStatus> services) {
   Duration longest{0};
   if (values.has_flag(Opt::timeout)) return longest;
-  for (const auto& it : names)
+  for (const auto& it : services)
     longest = std::max<Duration>(longest, capped_duration(it.delay_ms.value_or(0)));
   return std::min(longest, names::delay_max);
 }
@@ -143,8 +143,9 @@ Expected<void> check_on_duck_hook(const Values& values, const std::string& addre
                 name.empty() ? "" : "for " + name + " ", address, *there->status.on_duck_failure);
 }
 
-Expected<void> check_not_blocked(const Values& values, std::span<const wire::ServiceStatus> names) {
-  for (const wire::ServiceStatus& it : names) {
+Expected<void> check_not_blocked(const Values& values,
+                                 std::span<const wire::ServiceStatus> services) {
+  for (const wire::ServiceStatus& it : services) {
     if (!it.stopping || it.free_in_ms) continue;
     const std::string address = address_or_id(*it.stopping);
     const auto there = fetch_status_at(values, address, goose_query_timeout, it.name);

@@ -28,11 +28,11 @@ struct ForbiddenMoves {
 };
 /// Chooses the next move, aiming for service counts that differ by at most one between machines.
 /// None: no allowed move improves the balance.
-[[nodiscard]] std::optional<ServiceMove> next_move(const std::vector<wire::ServiceStatus>& names,
+[[nodiscard]] std::optional<ServiceMove> next_move(const std::vector<wire::ServiceStatus>& services,
                                                    const ForbiddenMoves& forbidden);
 
 /// A summary such as "a:4001 has 3 services, b:4001 has 2 services", covering every machine that
 /// holds or is waiting for a service.
-[[nodiscard]] std::string distribution_text(const std::vector<wire::ServiceStatus>& names);
+[[nodiscard]] std::string distribution_text(const std::vector<wire::ServiceStatus>& services);
 
 }  // namespace duckduckgoose::cli

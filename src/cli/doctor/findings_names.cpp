@@ -17,9 +17,9 @@ namespace duckduckgoose::cli::rules {
 namespace {
 
 /// The cordoned machines that are waiting for the service. Empty if any other machine is waiting.
-std::vector<std::string> cordoned_runners(const Evidence& it, const wire::ServiceStatus& name) {
+std::vector<std::string> cordoned_runners(const Evidence& it, const wire::ServiceStatus& service) {
   std::vector<std::string> cordoned;
-  for (const wire::WaitingNode& node : name.waiting) {
+  for (const wire::WaitingNode& node : service.waiting) {
     const auto member = std::ranges::find(it.members, node.id, &ProbedNode::id);
     if (member == it.members.end() || !is_cordoned(*(*member)->status)) return {};
     cordoned.push_back((*member)->address);
@@ -102,25 +102,26 @@ bool is_only_a_witness_left(const Evidence& it) {
 
 void find_unheld_services(const Evidence& it, Findings& found) {
   if (!it.goose) return;
-  for (const wire::ServiceStatus& name : it.results.services) {
-    if (name.goose && !name.free_in_ms) continue;
-    if (name.disabled && !name.goose && !name.stopping) continue;
-    std::string why = wire::describe_trouble(name);
+  for (const wire::ServiceStatus& service : it.results.services) {
+    if (service.goose && !service.free_in_ms) continue;
+    if (service.disabled && !service.goose && !service.stopping) continue;
+    std::string why = wire::describe_trouble(service);
     Remedy remedy;  // without a command, `why` includes the fix
-    if (!name.cause) remedy.command = "duckduckgoose wait --name " + name.name;
-    const bool is_open = why.empty() || name.runners == 0;
-    if (const auto cordoned = cordoned_runners(it, name); is_open && !cordoned.empty()) {
+    if (!service.cause) remedy.command = "duckduckgoose wait --name " + service.name;
+    const bool is_open = why.empty() || service.runners == 0;
+    if (const auto cordoned = cordoned_runners(it, service); is_open && !cordoned.empty()) {
       why = cordon_text(cordoned);
       remedy.command = "duckduckgoose uncordon " + cordoned.front();
     }
-    if (!remedy.command && is_stopped_somewhere(it, name.name)) {
+    if (!remedy.command && is_stopped_somewhere(it, service.name)) {
       why += fmt::format(
           "; on the machine with the stopped runner, run `systemctl start duckduckgoose@{}`, or "
           "disable that unit if you no longer need it",
-          name.name);
+          service.name);
     }
     found.add("name_nowhere", it.goose->name,
-              "reports that " + name.name + " is down" + (why.empty() ? "" : ": " + why), remedy);
+              "reports that " + service.name + " is down" + (why.empty() ? "" : ": " + why),
+              remedy);
   }
 }
 
@@ -191,14 +192,15 @@ void find_services_without_spare(const Evidence& it, Findings& found) {
   if (it.members.size() < 2) return;
   const std::set<std::string> in_conflict = services_in_conflict(it);
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
-  for (const wire::ServiceStatus& name : it.results.services) {
-    const auto cordoned = cordoned_runners(it, name);
-    if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
-    if (name.disabled || is_spare_optional(it, name.name)) continue;
-    if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
-    if (in_conflict.contains(name.name)) continue;  // it might be the one to stop
-    const std::string machine = address_or_id(*name.goose);
-    names[{machine, cordoned}].push_back(name.name);
+  for (const wire::ServiceStatus& service : it.results.services) {
+    const auto cordoned = cordoned_runners(it, service);
+    if (!service.goose || service.free_in_ms || cordoned.size() < service.waiting.size()) continue;
+    if (service.disabled || is_spare_optional(it, service.name)) continue;
+    if (is_refused_somewhere(it, service.name) || find_unready_spares(it, service.name, found))
+      continue;
+    if (in_conflict.contains(service.name)) continue;  // it might be the one to stop
+    const std::string machine = address_or_id(*service.goose);
+    names[{machine, cordoned}].push_back(service.name);
   }
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;

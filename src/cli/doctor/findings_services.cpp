@@ -244,10 +244,10 @@ void find_broken_services(const Evidence& it, Findings& found) {
 }
 
 void find_unreachable_services(const Evidence& it, Findings& found) {
-  for (const wire::ServiceStatus& name : it.results.services) {
-    if (!name.link_down || !name.goose || name.free_in_ms || name.disabled) continue;
-    found.add("vip_trouble", address_or_id(*name.goose),
-              "is the active machine for " + name.name +
+  for (const wire::ServiceStatus& service : it.results.services) {
+    if (!service.link_down || !service.goose || service.free_in_ms || service.disabled) continue;
+    found.add("vip_trouble", address_or_id(*service.goose),
+              "is the active machine for " + service.name +
                   ", but clients cannot reach the service: the link for its virtual IP is down",
               {"ip -br address", true});
   }

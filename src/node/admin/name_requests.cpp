@@ -29,26 +29,26 @@ const names::NameAllocator::View* find_view(const Views& views, std::string_view
 std::string why_no_spare(const StatusInputs& inputs, const names::NameAllocator::View& view,
                          std::optional<NodeId> only) {
   const Instant now = net::Loop::now();
-  const wire::ServiceStatus name = service_status(inputs, view, now);
+  const wire::ServiceStatus service = service_status(inputs, view, now);
   const auto is_aside = [only](const wire::MachineState& it) {
     return only.value_or(it.id) == it.id && it.state == names::ServiceState::aside;
   };
-  auto machine = std::ranges::find_if(name.machines,
+  auto machine = std::ranges::find_if(service.machines,
                                       [&](const auto& it) { return is_aside(it) && it.unready; });
-  if (machine == name.machines.end()) machine = std::ranges::find_if(name.machines, is_aside);
-  if (machine == name.machines.end()) return {};
+  if (machine == service.machines.end()) machine = std::ranges::find_if(service.machines, is_aside);
+  if (machine == service.machines.end()) return {};
   std::string text = " The runner on " + machine->address.value_or("one machine") +
                      " reports: " + machine->why.value_or("it is not ready") + ".";
   if (!std::ranges::binary_search(view.last_resorts, machine->id)) return text;
   // The backoff began no later than the runner entered the state `aside`, so this is an upper
   // bound.
-  const Instant since = inputs.granter.services().at(name.name).at(machine->id).since;
+  const Instant since = inputs.granter.services().at(service.name).at(machine->id).since;
   const Duration left = std::max<Duration>(since + supervise::StandAside::stand_aside_time - now,
                                            std::chrono::seconds{1});
   return text + " That machine will become a spare again within " +
          wire::format_duration(std::chrono::ceil<std::chrono::seconds>(left)) +
          ", or immediately if you restart its runner (`systemctl restart duckduckgoose@" +
-         name.name + "`).";
+         service.name + "`).";
 }
 
 /// The name in the request's path. Empty: the path is a bare /disable or /enable.

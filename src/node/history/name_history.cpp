@@ -19,10 +19,10 @@ void NameHistory::load(std::vector<wire::ServiceHistory> kept) {
   }
 }
 
-bool NameHistory::update(const std::vector<wire::ServiceStatus>& names, Term term,
+bool NameHistory::update(const std::vector<wire::ServiceStatus>& services, Term term,
                          wire::WallTime now, const std::optional<LastGoose>& last_goose) {
   last_goose_ = last_goose;
-  for (const wire::ServiceStatus& it : names) {
+  for (const wire::ServiceStatus& it : services) {
     NameState& last = states_[it.name];
     const auto token = it.goose ? it.token : std::nullopt;
     if (it.disabled) last.was_disabled = true;
@@ -38,8 +38,8 @@ bool NameHistory::update(const std::vector<wire::ServiceStatus>& names, Term ter
     if (token) begin_turn(it, last, term, now);
   }
   // A name that no machine holds or wants is not listed.
-  const auto is_listed = [&names](const std::string& name) {
-    return std::ranges::binary_search(names, name, {}, &wire::ServiceStatus::name);
+  const auto is_listed = [&services](const std::string& name) {
+    return std::ranges::binary_search(services, name, {}, &wire::ServiceStatus::name);
   };
   for (auto& [name, last] : states_) {
     if (last.token && !is_listed(name)) end_turn(name, last, now);
@@ -61,22 +61,24 @@ void NameHistory::record_silence(const std::string& name, NameState& last, bool 
 }
 
 /// An outage begins when the service fails, and spans its restarts until it is running again.
-void NameHistory::record_outage(const wire::ServiceStatus& name, const NameState& last,
+void NameHistory::record_outage(const wire::ServiceStatus& service, const NameState& last,
                                 wire::WallTime now) {
   constexpr std::size_t why_bytes_max = 120;
-  wire::PastTenure* const turn = find_turn(name.name, last);
+  wire::PastTenure* const turn = find_turn(service.name, last);
   if (turn == nullptr) return;
   std::vector<wire::Outage>& outages = turn->outages;
   const bool lasts = !outages.empty() && !outages.back().until;
-  if (name.state != (lasts ? names::ServiceState::running : names::ServiceState::failing)) return;
-  const wire::WallTime since = std::max(turn->from, now - milliseconds{name.state_ms.value_or(0)});
+  if (service.state != (lasts ? names::ServiceState::running : names::ServiceState::failing))
+    return;
+  const wire::WallTime since =
+      std::max(turn->from, now - milliseconds{service.state_ms.value_or(0)});
   if (lasts) {
     outages.back().until = std::max(since, outages.back().from);
   } else {
     if (outages.size() >= outages_max) outages.erase(outages.begin());
-    outages.push_back({.from = since, .why = name.why.value_or("").substr(0, why_bytes_max)});
+    outages.push_back({.from = since, .why = service.why.value_or("").substr(0, why_bytes_max)});
   }
-  changed_names_.insert(name.name);
+  changed_names_.insert(service.name);
 }
 
 /// Keeps the history small enough for its file to be loaded again.
@@ -143,34 +145,34 @@ void NameHistory::count_change(const std::string& name, NameState& last) {
   }
 }
 
-void NameHistory::begin_turn(const wire::ServiceStatus& name, NameState& last, Term term,
+void NameHistory::begin_turn(const wire::ServiceStatus& service, NameState& last, Term term,
                              wire::WallTime now) {
-  std::vector<wire::PastTenure>& turns = turns_of(name.name);
-  changed_names_.insert(name.name);
-  const bool longer = name.longer.value_or(false);
-  last.token = name.token;
-  last.machine = name.goose->address.value_or(wire::short_id(name.goose->id));
+  std::vector<wire::PastTenure>& turns = turns_of(service.name);
+  changed_names_.insert(service.name);
+  const bool longer = service.longer.value_or(false);
+  last.token = service.token;
+  last.machine = service.goose->address.value_or(wire::short_id(service.goose->id));
   last.is_silent = last.is_moving = false;
-  last.is_link_down = name.link_down;
-  if (!turns.empty() && turns.front().token == name.token) {
+  last.is_link_down = service.link_down;
+  if (!turns.empty() && turns.front().token == service.token) {
     // The turn is already recorded, because this node was the goose before or was told about it.
     turns.front().until.reset();
     turns.front().mark_estimate("until", false);
     turns.front().lasted_ms.reset();
     return;
   }
-  if (!longer && !last.ended_at && !turns.empty()) infer_turn_end(name, turns.front(), last);
-  if (const auto& [token, machine] = last.lapse; token == name.token) {
+  if (!longer && !last.ended_at && !turns.empty()) infer_turn_end(service, turns.front(), last);
+  if (const auto& [token, machine] = last.lapse; token == service.token) {
     last.end_cause = {"lease_ran_low", "its lease was not renewed in time on " + machine};
     last.is_estimate = true;  // The service might have kept running after its machine fell silent.
   }
   if (std::exchange(last.was_disabled, false))
     last.end_cause = {"enabled", "an operator enabled it"};
   wire::PastTenure turn{
-      .goose = {.id = name.goose->id, .address = name.goose->address},
+      .goose = {.id = service.goose->id, .address = service.goose->address},
       .term = term,
-      .token = *name.token,
-      .from = now - milliseconds{name.since_ms.value_or(0)},
+      .token = *service.token,
+      .from = now - milliseconds{service.since_ms.value_or(0)},
       .cause = longer ? "the service was already active when a new goose was elected; the original "
                         "cause is unknown"
                       : last.end_cause.second,
@@ -183,7 +185,7 @@ void NameHistory::begin_turn(const wire::ServiceStatus& name, NameState& last, T
     if (has_gap) turn.gap_ms = ms_of(turn.from - *last.ended_at);
     turn.mark_estimate("gap_ms", has_gap && last.is_estimate);
     last.is_uncounted = last.end_cause.first == "ended";
-    if (!last.is_uncounted) ++changes_[name.name][last.end_cause.first];
+    if (!last.is_uncounted) ++changes_[service.name][last.end_cause.first];
   }
   turns.insert(turns.begin(), std::move(turn));
   trim(turns);
@@ -192,13 +194,13 @@ void NameHistory::begin_turn(const wire::ServiceStatus& name, NameState& last, T
 /// Handles a name that this goose has not seen any machine hold, but whose previous `turn` it
 /// knows. Either that turn's machine died with the previous goose, or there was no goose for so
 /// long that the command had to stop.
-void NameHistory::infer_turn_end(const wire::ServiceStatus& name, const wire::PastTenure& turn,
+void NameHistory::infer_turn_end(const wire::ServiceStatus& service, const wire::PastTenure& turn,
                                  NameState& last) const {
   const NodeId id = turn.goose.id;
   const std::string machine = turn.goose.address.value_or(wire::short_id(id));
   const bool is_back =
-      name.goose->id == id ||
-      std::ranges::find(name.waiting, id, &wire::WaitingNode::id) != name.waiting.end();
+      service.goose->id == id ||
+      std::ranges::find(service.waiting, id, &wire::WaitingNode::id) != service.waiting.end();
   last.ended_at = turn.until;
   if (turn.until && !turn.is_estimate("until")) {
     last.end_cause = {"free",

@@ -41,7 +41,7 @@ class NameHistory {
   };
   /// Records the changes in `names`, this goose's current view of all names. Call this on every
   /// change and every `poll_interval`. Returns true if there are changes to report.
-  [[nodiscard]] bool update(const std::vector<wire::ServiceStatus>& names, Term term,
+  [[nodiscard]] bool update(const std::vector<wire::ServiceStatus>& services, Term term,
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
   /// Records an operator's move of a name as the cause of its next turn.
   void record_move(const std::string& name, std::optional<std::string> reason);
@@ -106,11 +106,12 @@ class NameHistory {
     std::pair<std::string_view, std::string> end_cause{"free",
                                                        "the service was not active on any machine"};
   };
-  void begin_turn(const wire::ServiceStatus& name, NameState& last, Term term, wire::WallTime now);
-  void infer_turn_end(const wire::ServiceStatus& name, const wire::PastTenure& turn,
+  void begin_turn(const wire::ServiceStatus& service, NameState& last, Term term,
+                  wire::WallTime now);
+  void infer_turn_end(const wire::ServiceStatus& service, const wire::PastTenure& turn,
                       NameState& last) const;
   void record_silence(const std::string& name, NameState& last, bool is_silent);
-  void record_outage(const wire::ServiceStatus& name, const NameState& last, wire::WallTime now);
+  void record_outage(const wire::ServiceStatus& service, const NameState& last, wire::WallTime now);
   void count_change(const std::string& name, NameState& last);
   static void trim(std::vector<wire::PastTenure>& turns);
   void end_turn(const std::string& name, NameState& last, wire::WallTime now);

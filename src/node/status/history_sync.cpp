@@ -81,11 +81,11 @@ void HistorySync::update_names() {
   names_due_at_ = now + NameHistory::poll_interval;
   const auto views = inputs_.granter.view(now);
   if (!views) return;
-  std::vector<wire::ServiceStatus> names;
-  names.reserve(views->size());
+  std::vector<wire::ServiceStatus> services;
+  services.reserve(views->size());
   NameHistory& turns = history_.names();
   for (const names::NameAllocator::View& it : *views) {
-    names.push_back(service_status(inputs_, it, now));
+    services.push_back(service_status(inputs_, it, now));
     if (const auto id = it.lapsed_on)
       turns.record_lapse(it.name, it.token,
                          display_address_of(inputs_, *id).value_or(wire::short_id(*id)));
@@ -99,7 +99,7 @@ void HistorySync::update_names() {
       if (const auto token = runner.status.unhealthy_token) turns.record_failed_check(name, *token);
     }
   }
-  if (!turns.update(names, term, wall_now(), last_goose)) return;
+  if (!turns.update(services, term, wall_now(), last_goose)) return;
   history_.names_changed();
   send_turns(turns.changed_turns(), inputs_.engine.config().members);
 }

@@ -135,22 +135,22 @@ std::string why_still_stopping(const StatusInputs& inputs, const std::string& na
 }
 
 /// The `cause` of a ServiceStatus that is blocked by node `id`.
-std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& name, NodeId id) {
+std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& service, NodeId id) {
   const std::string machine = display_address_of(inputs, id).value_or(wire::short_id(id));
-  const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
-  if (state == name.machines.end() || state->state != names::ServiceState::aside) {
+  const auto state = std::ranges::find(service.machines, id, &wire::MachineState::id);
+  if (state == service.machines.end() || state->state != names::ServiceState::aside) {
     return "waiting for the service to finish stopping on " + machine +
-           why_still_stopping(inputs, name.name, id);
+           why_still_stopping(inputs, service.name, id);
   }
   // For a systemd unit, the hook is built in, so the runner knows what the operator has to do.
-  const auto& runner = inputs.granter.services().at(name.name).at(id).status;
+  const auto& runner = inputs.granter.services().at(service.name).at(id).status;
   if (state->why && wire::has_kind(runner.fingerprints, "unit")) {
     return machine + " has not confirmed that the service has stopped: " + *state->why;
   }
   return machine +
          " has not confirmed that the service has stopped; on that machine, either fix the on-duck "
          "hook, or stop the service manually and run `systemctl stop duckduckgoose@" +
-         name.name + "`";
+         service.name + "`";
 }
 
 /// Marks the service if it is disabled. Once the service has stopped, `cause` also says that it is
@@ -286,12 +286,12 @@ std::optional<wire::ServiceStatus> blocked_service(const StatusInputs& inputs,
 
 std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
                                                 const std::string& cause, Instant now) {
-  std::vector<wire::ServiceStatus> names;
+  std::vector<wire::ServiceStatus> services;
   for (const auto& [name, entry] : inputs.local.agent().entries()) {
     // The command can keep running until the last grant expires.
     const auto here = local_name_status(inputs, name, now);
     if ((!here && entry.runners.empty()) || inputs.local.is_local_job(name)) continue;
-    wire::ServiceStatus& shown = names.emplace_back(name);
+    wire::ServiceStatus& shown = services.emplace_back(name);
     shown.cause = cause;
     shown.runners = 1;
     if (here) {
@@ -303,7 +303,7 @@ std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
       shown.waiting.push_back({.id = inputs.engine.id(), .address = display_address(inputs)});
     }
   }
-  return names;
+  return services;
 }
 
 wire::NameStatus remote_name_status(const StatusInputs& inputs, const wire::ServiceStatus& entry,

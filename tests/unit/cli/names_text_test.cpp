@@ -153,20 +153,20 @@ TEST(Cordon, lists_services_that_stay_because_they_have_no_spare) {
 
 // All services start on the machine that was set up first.
 TEST(Spread, moves_services_until_they_are_evenly_distributed) {
-  std::vector<wire::ServiceStatus> names;
-  for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
+  std::vector<wire::ServiceStatus> services;
+  for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) services.push_back(on(a, name, {b, c}));
   ForbiddenMoves barred;
   std::vector<std::string> steps;
-  while (const auto move = next_move(names, barred)) {
+  while (const auto move = next_move(services, barred)) {
     steps.push_back(move->name + " " + *move->from.address + " " + *move->to.address);
-    ASSERT_LE(steps.size(), names.size());
+    ASSERT_LE(steps.size(), services.size());
     barred.moved_services.insert(move->name);
-    for (wire::ServiceStatus& it : names) {
+    for (wire::ServiceStatus& it : services) {
       if (it.name == move->name) it = on(move->to, it.name, {a, move->to == b ? c : b});
     }
   }
   EXPECT_THAT(steps, ElementsAre("n1 a:4001 b:4001", "n2 a:4001 c:4001", "n3 a:4001 b:4001"));
-  EXPECT_EQ(distribution_text(names),
+  EXPECT_EQ(distribution_text(services),
             "a:4001 has 2 services, b:4001 has 2 services, c:4001 has 1 service");
 }
 

@@ -27,11 +27,11 @@ const std::string mail_json =
 
 /// A service whose active machine is not responding.
 ServiceStatus report() {
-  ServiceStatus name = mail();
-  name.name = "report";
-  name.free_in_ms = 1100;
-  name.leaves = true;
-  return name;
+  ServiceStatus service = mail();
+  service.name = "report";
+  service.free_in_ms = 1100;
+  service.leaves = true;
+  return service;
 }
 
 TEST(Names, are_an_empty_list_if_the_cluster_has_no_services) {
