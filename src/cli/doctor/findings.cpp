@@ -36,10 +36,10 @@ void Findings::blame(const ProbedNode& node, std::string_view code, const std::s
   blamed_.insert(node.id);
 }
 
-std::optional<std::string> manual_node_port(const Evidence& it, const std::string& address) {
+std::optional<std::string> manual_node_port(const Evidence& evidence, const std::string& address) {
   const auto place = wire::parse_address(address);
   if (!place || !net::is_loopback(place->host)) return std::nullopt;
-  if (place->port == it.results.installed_node_port) return std::nullopt;
+  if (place->port == evidence.results.installed_node_port) return std::nullopt;
   return std::to_string(place->port);
 }
 
@@ -67,13 +67,13 @@ namespace {
 /// The command to run on the node's machine. `by_hand` is for a manually started node, with {}
 /// standing for its port, and `of_service` is for the packaged systemd unit. A second cluster on
 /// another port gets no command, because the name of its unit is unknown.
-Remedy on_its_machine(const Evidence& it, const std::string& address, std::string_view by_hand,
-                      std::string_view of_service) {
-  if (const auto port = manual_node_port(it, address)) {
+Remedy on_its_machine(const Evidence& evidence, const std::string& address,
+                      std::string_view by_hand, std::string_view of_service) {
+  if (const auto port = manual_node_port(evidence, address)) {
     return {fmt::format(fmt::runtime(by_hand), *port), true};
   }
   const auto place = wire::parse_address(address);
-  if (place && place->port != it.results.installed_node_port.value_or(wire::port_default))
+  if (place && place->port != evidence.results.installed_node_port.value_or(wire::port_default))
     return {};
   return {std::string{of_service}, true};
 }
@@ -82,23 +82,23 @@ constexpr std::string_view kill_by_hand =
     "kill -9 $(cat ${{XDG_STATE_HOME:-~/.local/state}}/duckduckgoose/{}/lock)";
 
 /// Shows the end of the node's log. A manually started node logs to its terminal.
-Remedy log_of(const Evidence& it, const std::string& address) {
-  return on_its_machine(it, address, "duckduckgoose status " + address,
+Remedy log_of(const Evidence& evidence, const std::string& address) {
+  return on_its_machine(evidence, address, "duckduckgoose status " + address,
                         "journalctl -u duckduckgoose -n 30");
 }
 
 /// Resets the node, so that it starts as a new one.
-Remedy reset_of(const Evidence& it, const std::string& address) {
+Remedy reset_of(const Evidence& evidence, const std::string& address) {
   return on_its_machine(
-      it, address, "duckduckgoose reset --port {}",
+      evidence, address, "duckduckgoose reset --port {}",
       "systemctl stop duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
 }
 
 /// Nodes that respond at one of the cluster's addresses, but are not members.
-ProbedNodes outsiders_in(const Evidence& it) {
+ProbedNodes outsiders_in(const Evidence& evidence) {
   ProbedNodes outsiders;
-  for (const ProbedNode& node : it.results.nodes) {
-    const bool is_member = std::ranges::find(it.members, &node) != it.members.end();
+  for (const ProbedNode& node : evidence.results.nodes) {
+    const bool is_member = std::ranges::find(evidence.members, &node) != evidence.members.end();
     if (node.status && !is_member) outsiders.push_back(&node);
   }
   return outsiders;
@@ -106,12 +106,12 @@ ProbedNodes outsiders_in(const Evidence& it) {
 
 /// Finds outsiders that belong to another cluster. If one of them is that cluster's goose, it is
 /// running the same workload as ours.
-void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
+void find_other_clusters(const Evidence& evidence, Findings& found, bool are_geese) {
   // The others might have just created the very cluster that the seed is waiting for.
-  if (!own_cluster(it.results)) return;
-  for (const ProbedNode* const node : outsiders_in(it)) {
+  if (!own_cluster(evidence.results)) return;
+  for (const ProbedNode* const node : outsiders_in(evidence)) {
     const wire::Status& status = *node->status;
-    const bool is_goose = it.goose && status.mode == wire::Mode::goose;
+    const bool is_goose = evidence.goose && status.mode == wire::Mode::goose;
     const bool is_removed = status.role == wire::NodeRole::removed;
     if (!status.cluster_id || is_removed || is_goose != are_geese) continue;
     const std::string cluster =
@@ -121,39 +121,40 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
                                        "is the goose of another cluster {}, so it is running the "
                                        "workload at the same time as {}; stop {}, run "
                                        "`duckduckgoose reset` on its machine, and start it again",
-                                       cluster, it.goose->name, node->address)
+                                       cluster, evidence.goose->name, node->address)
                                  : "belongs to a different cluster " + cluster;
-    found.blame(*node, "other_cluster", what, reset_of(it, node->address));
+    found.blame(*node, "other_cluster", what, reset_of(evidence, node->address));
   }
 }
 
 /// Finds two nodes that both claim to be the goose, which can happen after a machine is cloned.
-void find_two_geese(const Evidence& it, Findings& found) {
-  find_other_clusters(it, found, true);
-  for (const ProbedNode* const member : it.members) {
+void find_two_geese(const Evidence& evidence, Findings& found) {
+  find_other_clusters(evidence, found, true);
+  for (const ProbedNode* const member : evidence.members) {
     const wire::Status& status = *member->status;
-    if (status.mode != wire::Mode::goose || !it.goose || &status == it.goose->status) continue;
+    if (status.mode != wire::Mode::goose || !evidence.goose || &status == evidence.goose->status)
+      continue;
     found.blame(
         *member, "two_geese",
-        "also claims to be the goose, although " + it.goose->name +
+        "also claims to be the goose, although " + evidence.goose->name +
             " is the goose with the higher fencing token; check whether a machine was cloned",
-        on_its_machine(it, member->address, kill_by_hand, "systemctl stop duckduckgoose"));
+        on_its_machine(evidence, member->address, kill_by_hand, "systemctl stop duckduckgoose"));
   }
 }
 
 /// Takes the cause from the best-informed node: one that is itself blocking the election is
 /// preferred to one that is only waiting.
-void find_no_goose(const Evidence& it, Findings& found) {
+void find_no_goose(const Evidence& evidence, Findings& found) {
   constexpr std::array<std::string_view, 11> codes{
       "undying",     "disk_failed", "hook_failed", "cleaning_up", "standing_aside",  "slow_disk",
       "no_majority", "promised",    "electing",    "removed",     "waiting_to_found"};
-  if (it.goose || it.members.empty()) return;
+  if (evidence.goose || evidence.members.empty()) return;
   const auto rank = [&](const ProbedNode* member) {
     return std::ranges::find(codes, member->status->cause_code) - codes.begin();
   };
-  const ProbedNode* const source = *std::ranges::min_element(it.members, {}, rank);
+  const ProbedNode* const source = *std::ranges::min_element(evidence.members, {}, rank);
   const std::string& code = source->status->cause_code;
-  Remedy remedy = log_of(it, source->address);
+  Remedy remedy = log_of(evidence, source->address);
   if (code == "promised" || code == "electing") remedy = {"duckduckgoose wait"};
   // Later findings list the missing nodes, each with its own command.
   if (code == "no_majority" || code == "waiting_to_found") remedy = {};
@@ -172,21 +173,21 @@ std::size_t does(const wire::Status& status, const std::vector<std::string>& und
   return static_cast<std::size_t>(std::ranges::count_if(undone, does_it));
 }
 
-void find_undone_work(const Evidence& it, Findings& found) {
-  if (!it.goose || !it.goose->best_status->undone) return;
-  const std::vector<std::string>& undone = *it.goose->best_status->undone;
+void find_undone_work(const Evidence& evidence, Findings& found) {
+  if (!evidence.goose || !evidence.goose->best_status->undone) return;
+  const std::vector<std::string>& undone = *evidence.goose->best_status->undone;
   const ProbedNode* best = nullptr;
-  for (const ProbedNode* const member : it.members) {
+  for (const ProbedNode* const member : evidence.members) {
     const std::size_t done = does(*member->status, undone);
     if (done > (best == nullptr ? 0 : does(*best->status, undone))) best = member;
   }
-  Remedy remedy = log_of(it, it.goose->name);
+  Remedy remedy = log_of(evidence, evidence.goose->name);
   if (best != nullptr) {
     const bool may_be_next = !is_cordoned(*best->status);
     remedy = {(may_be_next ? "duckduckgoose handover " : "duckduckgoose uncordon ") +
               best->address};
   }
-  found.add("work_undone", it.goose->name,
+  found.add("work_undone", evidence.goose->name,
             "is the goose but is not running everything that other nodes are configured to run: it "
             "was started without " +
                 wire::options_text(undone),
@@ -194,41 +195,42 @@ void find_undone_work(const Evidence& it, Findings& found) {
 }
 
 /// Finds nodes that have a problem with a virtual IP. The node's own message includes the fix.
-void find_address_trouble(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_address_trouble(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     if (const auto& trouble = member->status->vip_trouble) {
       found.blame(*member, "vip_trouble", "reports: " + *trouble, {});
     }
   }
 }
 
-void find_outsiders(const Evidence& it, Findings& found) {
-  find_other_clusters(it, found, false);
-  for (const ProbedNode* const node : outsiders_in(it)) {
+void find_outsiders(const Evidence& evidence, Findings& found) {
+  find_other_clusters(evidence, found, false);
+  for (const ProbedNode* const node : outsiders_in(evidence)) {
     const wire::Status& status = *node->status;
     const bool is_removed = status.role == wire::NodeRole::removed;
     if (status.cluster_id && !is_removed) continue;
     // An operator removed this node on purpose. A reset would bring it back as a new node.
-    const bool must_stop = is_removed && !manual_node_port(it, node->address);
+    const bool must_stop = is_removed && !manual_node_port(evidence, node->address);
     found.blame(*node, "not_a_member", "is not a member of any cluster: " + status.cause,
-                must_stop ? on_its_machine(it, node->address, "", "systemctl stop duckduckgoose")
-                          : Remedy{});
+                must_stop
+                    ? on_its_machine(evidence, node->address, "", "systemctl stop duckduckgoose")
+                    : Remedy{});
   }
 }
 
 /// A node that runs from an old copy of its data only sees that it has no goose, so the evidence
 /// comes from the nodes that reject it.
-void find_old_copies(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_old_copies(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     const auto rejects_it = [member](const ProbedNode* other) {
       const wire::MemberStatus* const listed = other->status->find(member->id);
       return listed != nullptr && listed->trouble_code == wire::old_copy_code;
     };
-    if (std::ranges::none_of(it.members, rejects_it)) continue;
+    if (std::ranges::none_of(evidence.members, rejects_it)) continue;
     found.blame(*member, "old_copy",
                 "is rejected because its data directory is a copy, such as a restored backup or a "
                 "snapshot; stop the node, run `duckduckgoose reset`, and start it again",
-                reset_of(it, member->address));
+                reset_of(evidence, member->address));
   }
 }
 
@@ -246,18 +248,18 @@ bool hears(const ProbedNode* by, NodeId other) {
   return it->voter && self->voter;
 }
 
-bool hears_here(const Evidence& it, NodeId other) {
-  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
+bool hears_here(const Evidence& evidence, NodeId other) {
+  return std::ranges::any_of(evidence.members, [&](const ProbedNode* member) {
     return is_queried_locally(*member) && member->id != other && hears(member, other);
   });
 }
 
 /// True if no other machine responds. It is then more likely that this machine is partitioned than
 /// that all the others are.
-bool is_cut_off(const Evidence& all) {
+bool is_cut_off(const Evidence& evidence) {
   std::size_t others = 0;
-  for (const ProbedNode& it : all.results.nodes) {
-    if (hears_here(all, it.id)) return false;
+  for (const ProbedNode& it : evidence.results.nodes) {
+    if (hears_here(evidence, it.id)) return false;
     if (is_queried_locally(it)) continue;
     if (it.error_kind != QueryError::silent && it.error_kind != QueryError::unresolved)
       return false;
@@ -273,7 +275,8 @@ struct Trouble {
 
 /// Diagnoses a node that does not accept new connections, although it must be up because the local
 /// node is hearing from it.
-Trouble inbound_trouble(const Evidence& it, const ProbedNode& node, const wire::Address& place) {
+Trouble inbound_trouble(const Evidence& evidence, const ProbedNode& node,
+                        const wire::Address& place) {
   if (node.error_kind == QueryError::stuck) {
     return {node.error +
                 ", although the local node is connected to it: the network is slow or is dropping "
@@ -281,7 +284,7 @@ Trouble inbound_trouble(const Evidence& it, const ProbedNode& node, const wire::
             {"ping -s 1400 " + place.host}};
   }
   const auto is_elsewhere = [](const ProbedNode* member) { return !is_queried_locally(*member); };
-  if (std::ranges::any_of(it.members, is_elsewhere)) {
+  if (std::ranges::any_of(evidence.members, is_elsewhere)) {
     return {fmt::format("is not accepting new connections on TCP port {}, although the local node "
                         "is connected to it; check its firewall, DUCK_LISTEN and DUCK_PORT",
                         place.port),
@@ -297,9 +300,9 @@ Trouble inbound_trouble(const Evidence& it, const ProbedNode& node, const wire::
 
 /// True if the node was the goose and was replaced after being unresponsive for an election
 /// timeout. A hung process cannot stop its command.
-bool may_still_work(const Evidence& it, NodeId id) {
-  const auto& tenures = it.results.tenures;
-  return it.goose && it.goose->best_status->fingerprints && tenures.size() > 1 &&
+bool may_still_work(const Evidence& evidence, NodeId id) {
+  const auto& tenures = evidence.results.tenures;
+  return evidence.goose && evidence.goose->best_status->fingerprints && tenures.size() > 1 &&
          tenures[0].cause_code == "promise_ran_out" && tenures[1].goose.id == id;
 }
 
@@ -309,39 +312,41 @@ Remedy lookup_of(const std::string& host) {
   return {(os::is_static_binary() ? "getent -s 'files dns' hosts " : "getent hosts ") + host};
 }
 
-Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_alone) {
+Trouble trouble_of_silent(const Evidence& evidence, const ProbedNode& node, bool is_alone) {
   const auto place = wire::parse_address(node.address);
-  if (node.error_kind == QueryError::bad_response) return {node.error, log_of(it, node.address)};
+  if (node.error_kind == QueryError::bad_response)
+    return {node.error, log_of(evidence, node.address)};
   if (place && node.has_slow_network) return {node.error, {"ping " + place->host}};
   const auto hears_it = [&](const ProbedNode* member) { return hears(member, node.id); };
-  const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
+  const bool is_heard = place && std::ranges::any_of(evidence.members, hears_it);
   if (place && node.error_kind == QueryError::unresolved) {
     // The name of a container, or of a machine that uses DHCP, might exist only while it runs.
     const std::string what =
         is_heard ? node.error + ";" : "is down, or " + node.error + "; if it is running,";
     const char* const exception =
-        hears_here(it, node.id)
+        hears_here(evidence, node.id)
             ? ""
             : ", unless the node's machine is behind NAT and blocked by a firewall";
     return {fmt::format("{} check {}the name server and /etc/hosts on this machine{}", what,
                         is_alone ? "the network, " : "", exception),
             lookup_of(place->host)};
   }
-  if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
+  if (place && hears_here(evidence, node.id)) return inbound_trouble(evidence, node, *place);
   if (node.error_kind == QueryError::refused) {
     // A stopped node cannot say where its data is, so there is no command that is safe to paste.
-    if (manual_node_port(it, node.address) && !node.has_default_data_dir) {
+    if (manual_node_port(evidence, node.address) && !node.has_default_data_dir) {
       return {node.error +
               "; if it has run before, restart it with the same --data option, or it might create "
               "a new cluster"};
     }
-    return {node.error, on_its_machine(it, node.address, "DUCK_PORT={} duckduckgoose",
+    return {node.error, on_its_machine(evidence, node.address, "DUCK_PORT={} duckduckgoose",
                                        "systemctl start duckduckgoose")};
   }
   if (node.error_kind == QueryError::stuck) {
-    const bool works = may_still_work(it, node.id);
-    return {node.error + (works ? "; it was the goose, so its command might still be running" : ""),
-            on_its_machine(it, node.address, kill_by_hand, "systemctl restart duckduckgoose")};
+    const bool works = may_still_work(evidence, node.id);
+    return {
+        node.error + (works ? "; it was the goose, so its command might still be running" : ""),
+        on_its_machine(evidence, node.address, kill_by_hand, "systemctl restart duckduckgoose")};
   }
   if (is_alone) {
     return {
@@ -355,60 +360,63 @@ Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_al
       place ? Remedy{"ping " + place->host} : Remedy{}};
 }
 
-void find_silent(const Evidence& it, Findings& found) {
-  const bool is_alone = is_cut_off(it);
-  for (const ProbedNode& node : it.results.nodes) {
+void find_silent(const Evidence& evidence, Findings& found) {
+  const bool is_alone = is_cut_off(evidence);
+  for (const ProbedNode& node : evidence.results.nodes) {
     if (!node.error_kind || node.error_kind == QueryError::secret_mismatch) continue;
-    const Trouble trouble = trouble_of_silent(it, node, is_alone);
+    const Trouble trouble = trouble_of_silent(evidence, node, is_alone);
     found.blame(node, "unreachable", trouble.what, trouble.remedy);
   }
 }
 
 /// Finds nodes that see a different goose from the rest, or none.
-void find_disagreements(const Evidence& it, Findings& found) {
-  if (!it.goose) return;
-  for (const ProbedNode* const member : it.members) {
+void find_disagreements(const Evidence& evidence, Findings& found) {
+  if (!evidence.goose) return;
+  for (const ProbedNode* const member : evidence.members) {
     const auto& known = member->status->goose;
-    if ((known && known->id == it.goose->id) || found.is_blamed(member->id)) continue;
+    if ((known && known->id == evidence.goose->id) || found.is_blamed(member->id)) continue;
     const std::string clause = known ? "sees a different goose: " + address_or_id(*known)
                                      : "sees no goose: " + member->status->cause;
-    const auto host = remote_host(it.goose->name);
+    const auto host = remote_host(evidence.goose->name);
     found.blame(*member, "disagrees", clause,
-                {host ? "ping " + *host : "duckduckgoose status " + it.goose->name, true});
+                {host ? "ping " + *host : "duckduckgoose status " + evidence.goose->name, true});
   }
 }
 
-void find_unhealthy(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_unhealthy(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     if (member->diagnostics.keeper_hung) {
-      found.blame(*member, "unhealthy",
-                  "cannot run its workload because its keeper (watchdog process) is not "
-                  "responding; restart the node",
-                  manual_node_port(it, member->address)
-                      ? Remedy{}
-                      : on_its_machine(it, member->address, "", "systemctl restart duckduckgoose"));
+      found.blame(
+          *member, "unhealthy",
+          "cannot run its workload because its keeper (watchdog process) is not "
+          "responding; restart the node",
+          manual_node_port(evidence, member->address)
+              ? Remedy{}
+              : on_its_machine(evidence, member->address, "", "systemctl restart duckduckgoose"));
     }
     if (member->status->healthy || found.is_blamed(member->id)) continue;
     const std::string why = wire::cause_parts_of(*member->status).own;
     found.blame(*member, "unhealthy", "is unhealthy" + (why.empty() ? "" : ": " + why),
-                log_of(it, member->address));
+                log_of(evidence, member->address));
   }
 }
 
 /// Finds forgotten cordons that leave no node able to take over from the goose.
-void find_no_successor(const Evidence& it, Findings& found) {
+void find_no_successor(const Evidence& evidence, Findings& found) {
   ProbedNodes cordoned;
-  for (const ProbedNode* const member : it.members) {
-    if (!may_lead(*member->status) || (it.goose && member->id == it.goose->id)) continue;
+  for (const ProbedNode* const member : evidence.members) {
+    if (!may_lead(*member->status) || (evidence.goose && member->id == evidence.goose->id))
+      continue;
     if (!is_cordoned(*member->status)) return;
     cordoned.push_back(member);
   }
-  const char* const clause = it.goose ? "is cordoned, so no node can take over if the goose fails"
-                                      : "is cordoned and cannot be uncordoned while there is no "
-                                        "goose; start the missing voters";
+  const char* const clause = evidence.goose
+                                 ? "is cordoned, so no node can take over if the goose fails"
+                                 : "is cordoned and cannot be uncordoned while there is no "
+                                   "goose; start the missing voters";
   for (const ProbedNode* const member : cordoned) {
     const Remedy uncordon{"duckduckgoose uncordon " + member->address};
-    found.add("no_successor", member->address, clause, it.goose ? uncordon : Remedy{});
+    found.add("no_successor", member->address, clause, evidence.goose ? uncordon : Remedy{});
   }
 }
 
@@ -416,7 +424,7 @@ void find_no_successor(const Evidence& it, Findings& found) {
 }  // namespace rules
 
 std::vector<wire::Finding> diagnose(const ProbeResults& results) {
-  const rules::Evidence it{
+  const rules::Evidence evidence{
       .results = results, .members = responding_members(results), .goose = find_goose(results)};
   rules::Findings found;
   // Findings are printed in this order: first outages, then problems that another failure would
@@ -443,7 +451,7 @@ std::vector<wire::Finding> diagnose(const ProbeResults& results) {
                           rules::find_no_successor,
                           rules::find_services_without_spare,
                           rules::find_risks}) {
-    rule(it, found);
+    rule(evidence, found);
   }
   return std::move(found).all();
 }

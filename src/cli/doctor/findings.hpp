@@ -75,7 +75,7 @@ struct Evidence {
 
 /// The port in `address`, if that node was started manually on this machine. None: the node is on
 /// another machine, or is managed by systemd.
-[[nodiscard]] std::optional<std::string> manual_node_port(const Evidence& it,
+[[nodiscard]] std::optional<std::string> manual_node_port(const Evidence& evidence,
                                                           const std::string& address);
 
 /// The host in `address`. None: it is a loopback address, or `address` is invalid.
@@ -91,34 +91,34 @@ struct Evidence {
 [[nodiscard]] bool has_hung_disk(const ProbedNode& node);
 
 /// Finds nodes whose shared secret differs from the others'.
-void find_secret_mismatches(const Evidence& it, Findings& found);
+void find_secret_mismatches(const Evidence& evidence, Findings& found);
 
 /// Finds nodes that respond but are not connected to each other. Blames the node that is missing
 /// the most connections.
-void find_cut_links(const Evidence& it, Findings& found);
+void find_cut_links(const Evidence& evidence, Findings& found);
 /// Finds another cluster with the same name that a member is in contact with, but that this machine
 /// cannot query.
-void find_hidden_clusters(const Evidence& it, Findings& found);
+void find_hidden_clusters(const Evidence& evidence, Findings& found);
 /// Finds connected voters that cannot open a new connection in either direction.
-void find_closed_pairs(const Evidence& it, Findings& found);
+void find_closed_pairs(const Evidence& evidence, Findings& found);
 /// Adds a note for each voter that announces an address that its machine has lost.
 void note_lost_addresses(const ProbedNodes& members, Findings& found);
 /// Adds a note for each voter whose missing test leaves find_closed_pairs() without a verdict.
 void note_untested_pairs(const ProbeResults& results, Findings& found);
 
 /// Finds a systemd unit or a virtual IP that two active services are using.
-void find_resource_conflicts(const Evidence& it, Findings& found);
+void find_resource_conflicts(const Evidence& evidence, Findings& found);
 /// The names of the services that are part of such a conflict.
-[[nodiscard]] std::set<std::string> services_in_conflict(const Evidence& it);
+[[nodiscard]] std::set<std::string> services_in_conflict(const Evidence& evidence);
 /// Finds services that have no active machine.
-void find_unheld_services(const Evidence& it, Findings& found);
+void find_unheld_services(const Evidence& evidence, Findings& found);
 /// Finds services that are not running on their active machine, and runners that have failed.
-void find_broken_services(const Evidence& it, Findings& found);
+void find_broken_services(const Evidence& evidence, Findings& found);
 /// Finds services whose active machine has lost the link for a virtual IP.
-void find_unreachable_services(const Evidence& it, Findings& found);
+void find_unreachable_services(const Evidence& evidence, Findings& found);
 /// Finds machines on which a service's virtual IPs, kind or elector differ from those on the other
 /// machines.
-void find_service_mismatches(const Evidence& it, Findings& found);
+void find_service_mismatches(const Evidence& evidence, Findings& found);
 /// Adds notes about services: minor differences in their settings, and failures that might have
 /// been resolved.
 void note_services(const ProbedNodes& members, Findings& found);
@@ -131,23 +131,23 @@ void note_job_problems(const ProbeResults& results, Findings& found);
 /// Adds a note for each job whose latest run might be incomplete.
 void note_job_doubts(const ProbeResults& results, Findings& found);
 /// Finds machines that cannot run a service because its health check is failing there.
-void find_unhealthy_services(const Evidence& it, Findings& found);
+void find_unhealthy_services(const Evidence& evidence, Findings& found);
 /// Finds services that no other machine could take over.
-void find_services_without_spare(const Evidence& it, Findings& found);
+void find_services_without_spare(const Evidence& evidence, Findings& found);
 
 /// Finds risks that have not caused harm yet: slow machines, a host with too many voters, old
 /// versions, mismatched workloads and clock skew.
-void find_risks(const Evidence& it, Findings& found);
+void find_risks(const Evidence& evidence, Findings& found);
 /// Adds a note for each node that would be a voter if it responded faster.
-void note_slow_observers(const Evidence& it, Findings& found);
+void note_slow_observers(const Evidence& evidence, Findings& found);
 
 /// The election timeout that would have prevented all avoidable `lapses`. 0: there were none.
 [[nodiscard]] Duration promise_for_lapses(const std::vector<wire::Lapse>& lapses);
 /// The longest election timeout that any finding or note calls for. They all advise this value, so
 /// that following one cannot undo another.
-[[nodiscard]] Duration advised_promise(const Evidence& it);
+[[nodiscard]] Duration advised_promise(const Evidence& evidence);
 /// The command that sets advised_promise().
-[[nodiscard]] Remedy raise_promise(const Evidence& it);
+[[nodiscard]] Remedy raise_promise(const Evidence& evidence);
 
 }  // namespace rules
 }  // namespace duckduckgoose::cli

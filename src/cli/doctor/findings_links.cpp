@@ -27,12 +27,12 @@ std::string why_not_connected(const ProbedNode& node, const ProbedNode& other) {
 
 }  // namespace
 
-void find_cut_links(const Evidence& it, Findings& found) {
+void find_cut_links(const Evidence& evidence, Findings& found) {
   std::map<NodeId, std::set<NodeId>> cuts;
-  for (const ProbedNode* const member : it.members) {
+  for (const ProbedNode* const member : evidence.members) {
     for (const wire::MemberStatus& other : member->status->members) {
       const bool results =
-          std::ranges::find(it.members, other.id, &ProbedNode::id) != it.members.end();
+          std::ranges::find(evidence.members, other.id, &ProbedNode::id) != evidence.members.end();
       if (other.connected || !results || other.id == member->id) continue;
       if (found.is_blamed(member->id) || found.is_blamed(other.id)) continue;
       cuts[member->id].insert(other.id);
@@ -40,7 +40,7 @@ void find_cut_links(const Evidence& it, Findings& found) {
     }
   }
   const auto node_of = [&](NodeId id) {
-    return *std::ranges::find(it.members, id, &ProbedNode::id);
+    return *std::ranges::find(evidence.members, id, &ProbedNode::id);
   };
   while (!cuts.empty()) {
     // A node behind NAT is the one that has to dial, so it wins a tie.
@@ -62,15 +62,15 @@ void find_cut_links(const Evidence& it, Findings& found) {
   }
 }
 
-void find_hidden_clusters(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_hidden_clusters(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     const auto& other = member->diagnostics.foreign_node;
     // A direct response is newer than the member's report, and other rules examine it.
     const auto is_queried = [&](const ProbedNode& node) {
       return node.status && (node.status->cluster_id == other->cluster_id ||
                              node.status->address == other->address);
     };
-    if (!other || std::ranges::any_of(it.results.nodes, is_queried)) continue;
+    if (!other || std::ranges::any_of(evidence.results.nodes, is_queried)) continue;
     found.add(
         "other_cluster", member->address,
         fmt::format("has heard from {} in the last minute, which belongs to a different cluster "
@@ -81,8 +81,8 @@ void find_hidden_clusters(const Evidence& it, Findings& found) {
   }
 }
 
-void find_closed_pairs(const Evidence& it, Findings& found) {
-  for (const auto& [there, back] : it.results.pairs) {
+void find_closed_pairs(const Evidence& evidence, Findings& found) {
+  for (const auto& [there, back] : evidence.results.pairs) {
     if (!there.has_failed() || !back.has_failed()) continue;
     found.add(
         "cut_off", there.from,

@@ -17,11 +17,12 @@ namespace duckduckgoose::cli::rules {
 namespace {
 
 /// The cordoned machines that are waiting for the service. Empty if any other machine is waiting.
-std::vector<std::string> cordoned_runners(const Evidence& it, const wire::ServiceStatus& service) {
+std::vector<std::string> cordoned_runners(const Evidence& evidence,
+                                          const wire::ServiceStatus& service) {
   std::vector<std::string> cordoned;
   for (const wire::WaitingNode& node : service.waiting) {
-    const auto member = std::ranges::find(it.members, node.id, &ProbedNode::id);
-    if (member == it.members.end() || !is_cordoned(*(*member)->status)) return {};
+    const auto member = std::ranges::find(evidence.members, node.id, &ProbedNode::id);
+    if (member == evidence.members.end() || !is_cordoned(*(*member)->status)) return {};
     cordoned.push_back((*member)->address);
   }
   return cordoned;
@@ -32,8 +33,8 @@ std::string cordon_text(const std::vector<std::string>& cordoned) {
 }
 
 /// True if some machine has a runner for the service but is temporarily refusing to take it.
-bool is_refused_somewhere(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
+bool is_refused_somewhere(const Evidence& evidence, const std::string& name) {
+  return std::ranges::any_of(evidence.members, [&](const ProbedNode* member) {
     const auto& troubled = member->diagnostics.troubled_services;
     return std::ranges::find(troubled, name) != troubled.end();
   });
@@ -45,16 +46,16 @@ const wire::RunnerStatus* runner_on(const ProbedNode& node, const std::string& n
   return runner == node.diagnostics.runners.end() ? nullptr : &*runner;
 }
 
-bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
+bool is_stopped_somewhere(const Evidence& evidence, const std::string& name) {
+  return std::ranges::any_of(evidence.members, [&](const ProbedNode* member) {
     const auto* const runner = runner_on(*member, name);
     return runner != nullptr && runner->state == names::ServiceState::stopped;
   });
 }
 
 /// True if any machine has DUCK_EXPECT_SPARE=no. The goose might be too old to report that setting.
-bool is_spare_optional(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
+bool is_spare_optional(const Evidence& evidence, const std::string& name) {
+  return std::ranges::any_of(evidence.members, [&](const ProbedNode* member) {
     const auto* const runner = runner_on(*member, name);
     return runner != nullptr && !wire::expects_spare(*runner);
   });
@@ -62,9 +63,9 @@ bool is_spare_optional(const Evidence& it, const std::string& name) {
 
 /// Adds a finding for each machine that cannot take the service because its readiness check is
 /// failing. False: there is no such machine.
-bool find_unready_spares(const Evidence& it, const std::string& name, Findings& found) {
+bool find_unready_spares(const Evidence& evidence, const std::string& name, Findings& found) {
   bool has_found = false;
-  for (const ProbedNode* const member : it.members) {
+  for (const ProbedNode* const member : evidence.members) {
     const auto* const runner = runner_on(*member, name);
     if (runner == nullptr || !runner->unready) continue;
     found.add("name_unready", member->address,
@@ -77,10 +78,10 @@ bool find_unready_spares(const Evidence& it, const std::string& name, Findings& 
 }
 
 /// The command that starts spares for these services. Programs that use the library have no unit.
-Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
+Remedy start_of(const Evidence& evidence, const std::vector<std::string>& services) {
   std::string units;
   for (const std::string& name : services) {
-    const bool is_library = std::ranges::any_of(it.members, [&](const ProbedNode* member) {
+    const bool is_library = std::ranges::any_of(evidence.members, [&](const ProbedNode* member) {
       const auto* const runner = runner_on(*member, name);
       return runner != nullptr && wire::is_library_client(*runner);
     });
@@ -90,36 +91,36 @@ Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
 }
 
 /// True if a node is down and no machine is left on which to start a spare.
-bool is_only_a_witness_left(const Evidence& it) {
+bool is_only_a_witness_left(const Evidence& evidence) {
   const auto can_run_services = [](const ProbedNode* member) {
     return member->status->role != wire::NodeRole::witness;
   };
-  return it.members.size() < it.results.nodes.size() &&
-         std::ranges::count_if(it.members, can_run_services) == 1;
+  return evidence.members.size() < evidence.results.nodes.size() &&
+         std::ranges::count_if(evidence.members, can_run_services) == 1;
 }
 
 }  // namespace
 
-void find_unheld_services(const Evidence& it, Findings& found) {
-  if (!it.goose) return;
-  for (const wire::ServiceStatus& service : it.results.services) {
+void find_unheld_services(const Evidence& evidence, Findings& found) {
+  if (!evidence.goose) return;
+  for (const wire::ServiceStatus& service : evidence.results.services) {
     if (service.goose && !service.free_in_ms) continue;
     if (service.disabled && !service.goose && !service.stopping) continue;
     std::string why = wire::describe_trouble(service);
     Remedy remedy;  // without a command, `why` includes the fix
     if (!service.cause) remedy.command = "duckduckgoose wait --name " + service.name;
     const bool is_open = why.empty() || service.runners == 0;
-    if (const auto cordoned = cordoned_runners(it, service); is_open && !cordoned.empty()) {
+    if (const auto cordoned = cordoned_runners(evidence, service); is_open && !cordoned.empty()) {
       why = cordon_text(cordoned);
       remedy.command = "duckduckgoose uncordon " + cordoned.front();
     }
-    if (!remedy.command && is_stopped_somewhere(it, service.name)) {
+    if (!remedy.command && is_stopped_somewhere(evidence, service.name)) {
       why += fmt::format(
           "; on the machine with the stopped runner, run `systemctl start duckduckgoose@{}`, or "
           "disable that unit if you no longer need it",
           service.name);
     }
-    found.add("name_nowhere", it.goose->name,
+    found.add("name_nowhere", evidence.goose->name,
               "reports that " + service.name + " is down" + (why.empty() ? "" : ": " + why),
               remedy);
   }
@@ -162,13 +163,14 @@ void note_job_doubts(const ProbeResults& results, Findings& found) {
   }
 }
 
-void find_unhealthy_services(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_unhealthy_services(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     const std::string& address = member->status->address;
     for (const std::string& name : member->diagnostics.troubled_services) {
-      const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
+      const auto shared =
+          std::ranges::find(evidence.results.services, name, &wire::ServiceStatus::name);
       // Already reported as down, with the reason.
-      const bool is_listed = shared != it.results.services.end() && !shared->disabled;
+      const bool is_listed = shared != evidence.results.services.end() && !shared->disabled;
       if (is_listed && shared->cause && shared->runners == 0) continue;
       // Already reported by find_unreachable_services().
       if (is_listed && shared->link_down && shared->goose && shared->goose->id == member->id)
@@ -188,15 +190,16 @@ void find_unhealthy_services(const Evidence& it, Findings& found) {
 }
 
 /// Skips single-node clusters, which have no machine to fail over to.
-void find_services_without_spare(const Evidence& it, Findings& found) {
-  if (it.members.size() < 2) return;
-  const std::set<std::string> in_conflict = services_in_conflict(it);
+void find_services_without_spare(const Evidence& evidence, Findings& found) {
+  if (evidence.members.size() < 2) return;
+  const std::set<std::string> in_conflict = services_in_conflict(evidence);
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
-  for (const wire::ServiceStatus& service : it.results.services) {
-    const auto cordoned = cordoned_runners(it, service);
+  for (const wire::ServiceStatus& service : evidence.results.services) {
+    const auto cordoned = cordoned_runners(evidence, service);
     if (!service.goose || service.free_in_ms || cordoned.size() < service.waiting.size()) continue;
-    if (service.disabled || is_spare_optional(it, service.name)) continue;
-    if (is_refused_somewhere(it, service.name) || find_unready_spares(it, service.name, found))
+    if (service.disabled || is_spare_optional(evidence, service.name)) continue;
+    if (is_refused_somewhere(evidence, service.name) ||
+        find_unready_spares(evidence, service.name, found))
       continue;
     if (in_conflict.contains(service.name)) continue;  // it might be the one to stop
     const std::string machine = address_or_id(*service.goose);
@@ -205,11 +208,11 @@ void find_services_without_spare(const Evidence& it, Findings& found) {
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;
     const std::string clause = "is the only machine that can run " + abbreviate_list(alone);
-    if (cordoned.empty() && is_only_a_witness_left(it)) {
+    if (cordoned.empty() && is_only_a_witness_left(evidence)) {
       found.add("name_alone", machine, clause + " until an unreachable machine is back", {});
     } else if (cordoned.empty()) {
       found.add("name_alone", machine, clause + "; start a spare on another machine",
-                start_of(it, alone));
+                start_of(evidence, alone));
     } else {
       found.add("name_alone", machine, clause + " because " + cordon_text(cordoned),
                 {"duckduckgoose uncordon " + cordoned.front()});

@@ -42,34 +42,35 @@ std::string late_timers_text(const wire::Diagnostics& diagnostics, Duration prom
 }
 
 /// The longest election timeout that `set promise` accepts in this cluster.
-Duration longest_promise(const Evidence& it) {
-  const bool has_jobs = it.results.jobs && !it.results.jobs->empty();
-  return has_jobs || !it.results.services.empty() ? names::promise_max_with_names : promise_max;
+Duration longest_promise(const Evidence& evidence) {
+  const bool has_jobs = evidence.results.jobs && !evidence.results.jobs->empty();
+  return has_jobs || !evidence.results.services.empty() ? names::promise_max_with_names
+                                                        : promise_max;
 }
 
 /// An election timeout of which `round_trip` is well below a tenth, or else the longest that this
 /// cluster can use.
-Duration promise_for(const Evidence& it, Duration round_trip) {
+Duration promise_for(const Evidence& evidence, Duration round_trip) {
   using namespace std::chrono_literals;
-  const Duration longest = longest_promise(it);
+  const Duration longest = longest_promise(evidence);
   const Duration wanted = 12 * std::min(round_trip, longest);
   const Duration step = wanted < 1s ? 100ms : 1s;
   return std::min((wanted + step - Duration{1}) / step * step, longest);
 }
 
 /// True if some election timeout that this cluster can use would let such a slow node vote.
-bool could_vote(const Evidence& it, Duration round_trip) {
-  return round_trip < membership::promote_within(longest_promise(it));
+bool could_vote(const Evidence& evidence, Duration round_trip) {
+  return round_trip < membership::promote_within(longest_promise(evidence));
 }
 
 /// The address and round trip of each slow voter. Only the goose measures round trips.
-std::vector<std::pair<std::string, Duration>> slow_voters(const Evidence& it,
+std::vector<std::pair<std::string, Duration>> slow_voters(const Evidence& evidence,
                                                           const ProbedNode& goose) {
   const Duration promise = capped_duration(goose.status->promise_ms.value_or(0));
   std::vector<std::pair<std::string, Duration>> slow;
   for (const auto& [voter, took] : goose.diagnostics.round_trips) {
-    const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
-    if (at == it.results.nodes.end() || took < promise / 10) continue;
+    const auto at = std::ranges::find(evidence.results.nodes, voter, &ProbedNode::id);
+    if (at == evidence.results.nodes.end() || took < promise / 10) continue;
     // A voter can be too slow for this command's own request and still respond to the goose.
     const wire::MemberStatus* const listed = goose.status->find(voter);
     if (at->error_kind && (listed == nullptr || !listed->connected)) continue;
@@ -78,17 +79,17 @@ std::vector<std::pair<std::string, Duration>> slow_voters(const Evidence& it,
   return slow;
 }
 
-void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& found) {
+void find_slow_voters(const Evidence& evidence, const ProbedNode& goose, Findings& found) {
   const Duration promise = capped_duration(goose.status->promise_ms.value_or(0));
-  for (const auto& [address, took] : slow_voters(it, goose)) {
+  for (const auto& [address, took] : slow_voters(evidence, goose)) {
     std::string text = "took " + wire::format_duration(took) +
                        " to respond to the goose: its machine or the network is slow";
     const auto host = remote_host(address);
     Remedy remedy = host ? Remedy{"ping " + *host} : Remedy{};
-    if (promise_for(it, took) > promise) {
+    if (promise_for(evidence, took) > promise) {
       if (host) text += " (try `ping " + *host + "`)";
       text += "; if that persists, raise the election timeout while there is still a goose";
-      remedy = raise_promise(it);
+      remedy = raise_promise(evidence);
     }
     found.add("slow_answers", address, text, remedy);
   }
@@ -97,16 +98,17 @@ void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& fou
 /// The threshold is a tenth of the election timeout, as documented in docs/monitoring.md. It
 /// takes a large share of slow events to tell a slow machine from a one-off stall. Older versions
 /// report only their totals since the node started.
-void find_slow(const Evidence& it, Findings& found) {
+void find_slow(const Evidence& evidence, Findings& found) {
   constexpr std::uint64_t saves_part = 4;
   constexpr std::uint64_t timers_part = 10;
-  for (const ProbedNode* const member : it.members) {
+  for (const ProbedNode* const member : evidence.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
     const wire::Diagnostics& diagnostics = member->diagnostics;
     const wire::SlowEventCounts saves = diagnostics.recent_writes.value_or(diagnostics.saves);
     const wire::SlowEventCounts timers = diagnostics.recent_timers.value_or(diagnostics.timers);
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
-    const bool is_next = it.goose && may_lead(*member->status) && !is_cordoned(*member->status);
+    const bool is_next =
+        evidence.goose && may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
     if (has_hung_disk(*member)) {
       found.add("slow_disk", member->address,
@@ -122,14 +124,14 @@ void find_slow(const Evidence& it, Findings& found) {
       found.add("busy", member->address,
                 "is on an overloaded machine: " + late_timers_text(diagnostics, promise), cordon);
     }
-    find_slow_voters(it, *member, found);
+    find_slow_voters(evidence, *member, found);
   }
 }
 
 /// On a full disk, the node's next save might fail, and most services cannot start because they
 /// cannot write their logs.
-void find_full_disks(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_full_disks(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     if (!member->diagnostics.disk_full) continue;
     found.add("disk_full", member->address,
               "has no space left on the disk that holds its data directory",
@@ -138,21 +140,21 @@ void find_full_disks(const Evidence& it, Findings& found) {
 }
 
 /// The election timeout that a goose needs after it has nearly lost its lease. None: it has not.
-std::optional<Duration> promise_for_short_lease(const Evidence& it) {
-  if (!it.goose || it.goose->status == nullptr) return std::nullopt;
-  const wire::Status& status = *it.goose->status;
+std::optional<Duration> promise_for_short_lease(const Evidence& evidence) {
+  if (!evidence.goose || evidence.goose->status == nullptr) return std::nullopt;
+  const wire::Status& status = *evidence.goose->status;
   constexpr std::uint64_t percent_min = 30;
   // A slack of 0 means that the goose lost its lease, and the history says why. The usual cause is
   // a partition, in which case a longer election timeout would only slow down the next failover.
   if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return std::nullopt;
   if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return std::nullopt;
-  return std::min<Duration>(2 * capped_duration(*status.promise_ms), longest_promise(it));
+  return std::min<Duration>(2 * capped_duration(*status.promise_ms), longest_promise(evidence));
 }
 
-void find_short_lease(const Evidence& it, Findings& found) {
-  const auto needed = promise_for_short_lease(it);
+void find_short_lease(const Evidence& evidence, Findings& found) {
+  const auto needed = promise_for_short_lease(evidence);
   if (!needed) return;
-  const wire::Status& status = *it.goose->status;
+  const wire::Status& status = *evidence.goose->status;
   const bool can_increase = *needed > capped_duration(*status.promise_ms);
   const std::string current = duration_text(*status.promise_ms);
   const std::string advice =
@@ -160,20 +162,20 @@ void find_short_lease(const Evidence& it, Findings& found) {
           ? "increase the election timeout (currently " + current + ")"
           : "the election timeout (" + current +
                 ") cannot be increased, so find out what stalled the voters or the network";
-  found.add("short_lease", it.goose->name,
+  found.add("short_lease", evidence.goose->name,
             "nearly lost its lease in the last hour: it renewed the lease only " +
                 duration_text(*status.lease_slack_ms) + " before expiry; " + advice,
-            can_increase ? raise_promise(it) : Remedy{});
+            can_increase ? raise_promise(evidence) : Remedy{});
 }
 
-void find_fatal_host(const Evidence& it, Findings& found) {
-  if (!it.goose || !it.goose->best_status->fatal_host) return;
-  const wire::CriticalHost& host = *it.goose->best_status->fatal_host;
+void find_fatal_host(const Evidence& evidence, Findings& found) {
+  if (!evidence.goose || !evidence.goose->best_status->fatal_host) return;
+  const wire::CriticalHost& host = *evidence.goose->best_status->fatal_host;
   found.add("fatal_host", host.host,
             "hosts " + std::to_string(host.votes) + " of the " +
-                std::to_string(it.goose->best_status->voters.value_or(0)) +
+                std::to_string(evidence.goose->best_status->voters.value_or(0)) +
                 " voters, so losing it means losing quorum; start a node on another machine",
-            {"DUCK_JOIN=" + it.goose->name + " duckduckgoose"});
+            {"DUCK_JOIN=" + evidence.goose->name + " duckduckgoose"});
 }
 
 /// Splits a version for comparison: 0.10.2 > 0.9.0, and 0.9.0+20261223.145539 > 0.9.0.
@@ -191,20 +193,20 @@ std::vector<int> numbers_in(std::string_view version) {
   return numbers;
 }
 
-void find_old_versions(const Evidence& it, Findings& found) {
-  if (it.members.empty()) return;
+void find_old_versions(const Evidence& evidence, Findings& found) {
+  if (evidence.members.empty()) return;
   const auto version_of = [](const ProbedNode* member) {
     return numbers_in(member->status->version);
   };
-  const ProbedNode* const newest = *std::ranges::max_element(it.members, {}, version_of);
-  for (const ProbedNode* const member : it.members) {
+  const ProbedNode* const newest = *std::ranges::max_element(evidence.members, {}, version_of);
+  for (const ProbedNode* const member : evidence.members) {
     if (member->status->version == newest->status->version) continue;
     found.add(
         "other_version", member->address,
         "runs version " + member->status->version + ", but " + newest->address + " runs " +
             newest->status->version,
         // The static binary comes from the RPM, the archive or an image, so apt would be wrong.
-        manual_node_port(it, member->address) || os::is_static_binary()
+        manual_node_port(evidence, member->address) || os::is_static_binary()
             ? Remedy{}
             : Remedy{"apt install ./duckduckgoose_*.deb && systemctl restart duckduckgoose", true});
   }
@@ -212,9 +214,9 @@ void find_old_versions(const Evidence& it, Findings& found) {
 
 /// Detects that an operator changed the command on only some machines, or did not restart every
 /// node. Older versions do not report their workload.
-void find_other_jobs(const Evidence& it, Findings& found) {
+void find_other_jobs(const Evidence& evidence, Findings& found) {
   std::map<std::vector<std::string>, ProbedNodes> workloads;
-  for (const ProbedNode* const member : it.members) {
+  for (const ProbedNode* const member : evidence.members) {
     const wire::Status& status = *member->status;
     const bool is_silent = !status.fingerprints && status.containment.value_or("none") != "none";
     if (!may_lead(status) || is_silent) continue;
@@ -223,8 +225,8 @@ void find_other_jobs(const Evidence& it, Findings& found) {
   if (workloads.size() < 2) return;
   const auto usual = std::ranges::max_element(workloads, {}, [&](const auto& workload) {
     const bool is_of_goose =
-        it.goose &&
-        std::ranges::find(workload.second, it.goose->id, &ProbedNode::id) != workload.second.end();
+        evidence.goose && std::ranges::find(workload.second, evidence.goose->id, &ProbedNode::id) !=
+                              workload.second.end();
     return std::pair{workload.second.size(), is_of_goose};
   });
   for (const auto& [workload, members] : workloads) {
@@ -243,7 +245,7 @@ void find_other_jobs(const Evidence& it, Findings& found) {
       found.add("other_job", member->address,
                 "is configured differently from " + usual->second.front()->address +
                     "; compare these settings: " + options,
-                manual_node_port(it, member->address)
+                manual_node_port(evidence, member->address)
                     ? Remedy{}
                     : Remedy{"systemctl cat duckduckgoose; cat /etc/default/duckduckgoose", true});
     }
@@ -252,14 +254,14 @@ void find_other_jobs(const Evidence& it, Findings& found) {
 
 /// The cluster does not depend on wall-clock time, but people who read logs do. With three or more
 /// clocks, the median is the reference, because the local clock might be the wrong one.
-void find_wrong_clocks(const Evidence& it, Findings& found) {
+void find_wrong_clocks(const Evidence& evidence, Findings& found) {
   std::vector<Duration> all;
-  for (const ProbedNode& node : it.results.nodes) {
+  for (const ProbedNode& node : evidence.results.nodes) {
     if (node.clock_offset) all.push_back(*node.clock_offset);
   }
   std::ranges::sort(all);
   const Duration right = all.size() < 3 ? Duration{0} : all[all.size() / 2];
-  for (const ProbedNode& node : it.results.nodes) {
+  for (const ProbedNode& node : evidence.results.nodes) {
     const Duration ahead = node.clock_offset.value_or(right) - right;
     if (std::chrono::abs(ahead) < clock_difference_min) continue;
     found.add("wrong_clock", node.address,
@@ -271,14 +273,16 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
 
 /// Finds voters at whose address a new node responds, which find_silent() therefore misses. Behind
 /// NAT, the new node cannot show that the old one is gone, and the goose waits for `replace_after`.
-void find_wiped_voters(const Evidence& it, Findings& found) {
-  if (it.members.empty()) return;
-  const wire::Status& source = it.goose ? *it.goose->best_status : *it.members.front()->status;
+void find_wiped_voters(const Evidence& evidence, Findings& found) {
+  if (evidence.members.empty()) return;
+  const wire::Status& source =
+      evidence.goose ? *evidence.goose->best_status : *evidence.members.front()->status;
   for (const wire::MemberStatus& voter : source.members) {
     const auto is_successor = [&](const ProbedNode* member) {
       return member->address == voter.address && member->status->id != voter.id;
     };
-    if (!voter.voter || voter.connected || std::ranges::none_of(it.members, is_successor)) continue;
+    if (!voter.voter || voter.connected || std::ranges::none_of(evidence.members, is_successor))
+      continue;
     found.add("unreachable", voter.address,
               "has lost its data, and does not vote until a goose has replaced the old voter at "
               "this address; do not restart other nodes until then",
@@ -293,46 +297,46 @@ bool has_hung_disk(const ProbedNode& node) {
   return node.diagnostics.pending_write_ms >= hung_write_ms;
 }
 
-Duration advised_promise(const Evidence& it) {
-  Duration advised = promise_for_short_lease(it).value_or(Duration{0});
-  for (const ProbedNode* const member : it.members) {
+Duration advised_promise(const Evidence& evidence) {
+  Duration advised = promise_for_short_lease(evidence).value_or(Duration{0});
+  for (const ProbedNode* const member : evidence.members) {
     advised = std::max(advised, promise_for_lapses(member->diagnostics.lapses));
-    for (const auto& [address, took] : slow_voters(it, *member))
-      advised = std::max(advised, promise_for(it, took));
+    for (const auto& [address, took] : slow_voters(evidence, *member))
+      advised = std::max(advised, promise_for(evidence, took));
     for (const auto& [id, took] : member->diagnostics.slow_observers) {
-      if (could_vote(it, took)) advised = std::max(advised, promise_for(it, took));
+      if (could_vote(evidence, took)) advised = std::max(advised, promise_for(evidence, took));
     }
   }
   return advised;
 }
 
-Remedy raise_promise(const Evidence& it) {
-  return {"duckduckgoose set promise " + wire::to_text(advised_promise(it))};
+Remedy raise_promise(const Evidence& evidence) {
+  return {"duckduckgoose set promise " + wire::to_text(advised_promise(evidence))};
 }
 
-void find_risks(const Evidence& it, Findings& found) {
+void find_risks(const Evidence& evidence, Findings& found) {
   for (const auto rule : {find_wiped_voters, find_full_disks, find_slow, find_short_lease,
                           find_fatal_host, find_old_versions, find_other_jobs, find_wrong_clocks}) {
-    rule(it, found);
+    rule(evidence, found);
   }
 }
 
-void note_slow_observers(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void note_slow_observers(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
     for (const auto& [id, took] : member->diagnostics.slow_observers) {
       std::string text = "does not vote because it takes " + wire::format_duration(took) +
                          " to respond to the goose, and a new voter must respond within " +
                          wire::format_duration(membership::promote_within(promise));
       Remedy remedy;
-      if (could_vote(it, took)) {
-        remedy = raise_promise(it);
+      if (could_vote(evidence, took)) {
+        remedy = raise_promise(evidence);
         text += "; to let it vote, run `" + *remedy.command + "`";
       } else {
         text +=
             "; it needs a faster connection, because this cluster's election timeout cannot "
             "exceed " +
-            wire::to_text(longest_promise(it));
+            wire::to_text(longest_promise(evidence));
       }
       const wire::MemberStatus* const listed = member->status->find(id);
       found.add("slow_observer", listed != nullptr ? listed->address : wire::short_id(id), text,

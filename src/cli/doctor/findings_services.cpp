@@ -80,8 +80,8 @@ std::string differences_of(const Fingerprints& one, const Fingerprints& other) {
   return joined(Fingerprints{lines.begin(), lines.end()});
 }
 
-Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& name) {
-  if (manual_node_port(it, node.address)) return {};
+Remedy file_of(const Evidence& evidence, const ProbedNode& node, const std::string& name) {
+  if (manual_node_port(evidence, node.address)) return {};
   return {fmt::format("editor /etc/duckduckgoose/names.d/{0}; systemctl restart duckduckgoose@{0}",
                       name),
           true};
@@ -98,8 +98,8 @@ std::string restart_advice(const wire::RunnerStatus& runner) {
 
 /// An older goose would reassign the service without waiting for the delay, and an older runner
 /// would not report the delay. A witness is never the goose.
-void find_ignored_delay(const Evidence& it, const std::string& name, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_ignored_delay(const Evidence& evidence, const std::string& name, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     const auto& runners = member->diagnostics.runners;
     const auto runner = std::ranges::find(runners, name, &wire::RunnerStatus::name);
     const bool has_runner = std::ranges::count(member->diagnostics.names, name) > 0;
@@ -175,8 +175,8 @@ std::vector<Overlap> overlaps_in(const ProbedNodes& members) {
 
 }  // namespace
 
-void find_resource_conflicts(const Evidence& it, Findings& found) {
-  for (const Overlap& overlap : overlaps_in(it.members)) {
+void find_resource_conflicts(const Evidence& evidence, Findings& found) {
+  for (const Overlap& overlap : overlaps_in(evidence.members)) {
     if (!overlap.is_in_use_twice()) continue;
     found.add(
         "name_twice", overlap.first.first->address,
@@ -188,9 +188,9 @@ void find_resource_conflicts(const Evidence& it, Findings& found) {
   }
 }
 
-std::set<std::string> services_in_conflict(const Evidence& it) {
+std::set<std::string> services_in_conflict(const Evidence& evidence) {
   std::set<std::string> services;
-  for (const Overlap& overlap : overlaps_in(it.members)) {
+  for (const Overlap& overlap : overlaps_in(evidence.members)) {
     if (!overlap.is_in_use_twice()) continue;
     services.insert(overlap.first.second->name);
     services.insert(overlap.second.second->name);
@@ -198,21 +198,22 @@ std::set<std::string> services_in_conflict(const Evidence& it) {
   return services;
 }
 
-void find_broken_services(const Evidence& it, Findings& found) {
+void find_broken_services(const Evidence& evidence, Findings& found) {
   using enum names::ServiceState;
-  std::set<std::string> unexplained = services_not_running(it.results);
-  for (const ProbedNode* const member : it.members) {
+  std::set<std::string> unexplained = services_not_running(evidence.results);
+  for (const ProbedNode* const member : evidence.members) {
     for (const wire::RunnerStatus& runner : member->diagnostics.runners) {
       const std::string why = runner.why.empty() ? "" : ": " + runner.why;
       Remedy log{fmt::format("journalctl -u duckduckgoose@{} -n 20", runner.name), true};
-      if (runner.state == failed && !runner.stop_failed && is_disabled(it.results, runner.name))
+      if (runner.state == failed && !runner.stop_failed &&
+          is_disabled(evidence.results, runner.name))
         continue;
       if (runner.state == failed) {
         found.add("runner_failed", member->address, "has a failed runner for " + runner.name + why,
                   log);
       } else if (is_down(runner.state)) {
         unexplained.erase(runner.name);
-        if (manual_node_port(it, member->address))
+        if (manual_node_port(evidence, member->address))
           log = {"duckduckgoose status --name " + runner.name};
         found.add("name_down", member->address,
                   fmt::format("is the active machine for {}, but the service is {}{}{}{}",
@@ -222,29 +223,31 @@ void find_broken_services(const Evidence& it, Findings& found) {
       }
     }
   }
-  if (!it.goose) return;
+  if (!evidence.goose) return;
   // The goose was queried just after the runners, so it might already report an active machine, or
   // no runner at all.
   for (const std::string& name : unexplained) {
-    const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
+    const auto shared =
+        std::ranges::find(evidence.results.services, name, &wire::ServiceStatus::name);
     const bool is_lost =
-        shared != it.results.services.end() && (!shared->goose || shared->free_in_ms);
+        shared != evidence.results.services.end() && (!shared->goose || shared->free_in_ms);
     if (is_lost) continue;  // Already reported by find_unheld_services().
     // The goose said nothing, and the service might be running on its machine.
-    if (shared == it.results.services.end() && it.goose->status == nullptr) continue;
-    const bool runs_elsewhere = shared != it.results.services.end() && shared->state == running;
+    if (shared == evidence.results.services.end() && evidence.goose->status == nullptr) continue;
+    const bool runs_elsewhere =
+        shared != evidence.results.services.end() && shared->state == running;
     const std::string where =
         runs_elsewhere ? "is running on " + address_or_id(*shared->goose) +
                              ", but no member confirms this; if that machine has been removed "
                              "from the cluster, stop its runner"
                        : "is not running on any machine";
-    found.add("name_down", it.goose->name, fmt::format("reports that {} {}", name, where),
+    found.add("name_down", evidence.goose->name, fmt::format("reports that {} {}", name, where),
               {"duckduckgoose status --name " + name});
   }
 }
 
-void find_unreachable_services(const Evidence& it, Findings& found) {
-  for (const wire::ServiceStatus& service : it.results.services) {
+void find_unreachable_services(const Evidence& evidence, Findings& found) {
+  for (const wire::ServiceStatus& service : evidence.results.services) {
     if (!service.link_down || !service.goose || service.free_in_ms || service.disabled) continue;
     found.add("vip_trouble", address_or_id(*service.goose),
               "is the active machine for " + service.name +
@@ -253,42 +256,43 @@ void find_unreachable_services(const Evidence& it, Findings& found) {
   }
 }
 
-void find_service_mismatches(const Evidence& it, Findings& found) {
-  for (const ProbedNode* const member : it.members) {
+void find_service_mismatches(const Evidence& evidence, Findings& found) {
+  for (const ProbedNode* const member : evidence.members) {
     for (const std::string& name : member->diagnostics.foreign_names) {
-      const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
+      const auto shared =
+          std::ranges::find(evidence.results.services, name, &wire::ServiceStatus::name);
       // Nodes on the same machine see the same units.
-      const bool is_ours = std::ranges::any_of(it.members, [&](const ProbedNode* other) {
+      const bool is_ours = std::ranges::any_of(evidence.members, [&](const ProbedNode* other) {
         return remote_host(other->address) == remote_host(member->address) &&
                std::ranges::count(other->diagnostics.names, name) > 0;
       });
-      if (shared == it.results.services.end() || is_ours) continue;
+      if (shared == evidence.results.services.end() || is_ours) continue;
       found.add("name_differs", member->address,
                 "runs " + name +
                     " outside this cluster (with a different DUCK_PORT, or with DUCK_ELECTOR), so "
                     "the service might run on two machines at the same time",
-                file_of(it, *member, name));
+                file_of(evidence, *member, name));
     }
   }
-  for (const Overlap& overlap : overlaps_in(it.members)) {
+  for (const Overlap& overlap : overlaps_in(evidence.members)) {
     if (overlap.is_in_use_twice()) continue;
     const auto& [node, runner] = overlap.second;
     found.add(
         "name_differs", node->address,
         fmt::format("uses the {} for both {} and {}, so two machines might use it at the same time",
                     overlap.resource, overlap.first.second->name, runner->name),
-        file_of(it, *node, runner->name));
+        file_of(evidence, *node, runner->name));
   }
-  for (const auto& [name, runners] : with_settings(it.members)) {
+  for (const auto& [name, runners] : with_settings(evidence.members)) {
     const auto [usual_node, usual] = usual_of(runners, wire::shared_fingerprints);
-    if (wire::takeover_delay_of(*usual) > Duration{0}) find_ignored_delay(it, name, found);
+    if (wire::takeover_delay_of(*usual) > Duration{0}) find_ignored_delay(evidence, name, found);
     for (const auto& [node, runner] : runners) {
       if (wire::shared_fingerprints(*runner) == wire::shared_fingerprints(*usual)) continue;
       found.add(
           "name_differs", node->address,
           fmt::format("has settings for service {} ({}) that differ from those on {} ({})", name,
                       identity_text(*runner), usual_node->address, identity_text(*usual)),
-          wire::is_library_client(*runner) ? Remedy{} : file_of(it, *node, name));
+          wire::is_library_client(*runner) ? Remedy{} : file_of(evidence, *node, name));
     }
   }
 }
