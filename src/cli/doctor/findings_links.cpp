@@ -31,9 +31,9 @@ void find_cut_links(const Evidence& evidence, Findings& found) {
   std::map<NodeId, std::set<NodeId>> cuts;
   for (const ProbedNode* const member : evidence.members) {
     for (const wire::MemberStatus& other : member->status->members) {
-      const bool results =
+      const bool has_responded =
           std::ranges::find(evidence.members, other.id, &ProbedNode::id) != evidence.members.end();
-      if (other.connected || !results || other.id == member->id) continue;
+      if (other.connected || !has_responded || other.id == member->id) continue;
       if (found.is_blamed(member->id) || found.is_blamed(other.id)) continue;
       cuts[member->id].insert(other.id);
       cuts[other.id].insert(member->id);

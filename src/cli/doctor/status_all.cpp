@@ -91,7 +91,7 @@ const ProbedNode* best_seed(const std::vector<ProbedNode>& nodes, NodeId preferr
   return best == nodes.end() || !best->status ? nullptr : &*best;
 }
 
-/// Replaces `answers.nodes` with the members of the seed's cluster, plus any other expected nodes.
+/// Replaces `results.nodes` with the members of the seed's cluster, plus any other expected nodes.
 void list_nodes(const ParsedCommand& call, const ProbedNode& seed, ProbeResults& results) {
   results.seed = seed.id;
   results.seed_cluster = seed.status->cluster_id;
@@ -137,7 +137,7 @@ bool is_here(const std::string& address, std::chrono::steady_clock::time_point e
   return std::ranges::any_of(numbers, [](const auto& it) { return !net::is_remote_host(it); });
 }
 
-/// Fills `answers.nodes` with candidates for the seed, and queries them.
+/// Fills `results.nodes` with candidates for the seed, and queries them.
 void find_seeds(const ParsedCommand& call, const TargetNode& own, ProbeResults& results) {
   results.nodes = {{.address = own.address}};
   if (has_explicit_node(call)) {
