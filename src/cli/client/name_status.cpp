@@ -116,13 +116,13 @@ std::string state_text(const wire::NameStatus& status) {
 std::optional<wire::ServiceStatus> name_like(TargetNode node, const std::string& word) {
   if (!names::is_valid_name(word)) return std::nullopt;
   node.timeout = std::min(node.timeout, goose_query_timeout);
-  const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
-  auto found = std::ranges::find(names, word, &wire::ServiceStatus::name);
-  if (found == names.end()) {
-    found = std::ranges::find_if(names,
+  const auto services = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
+  auto found = std::ranges::find(services, word, &wire::ServiceStatus::name);
+  if (found == services.end()) {
+    found = std::ranges::find_if(services,
                                  [&word](const auto& it) { return wire::iequals(it.name, word); });
   }
-  return found == names.end() ? std::nullopt : std::optional{*found};
+  return found == services.end() ? std::nullopt : std::optional{*found};
 }
 
 }  // namespace

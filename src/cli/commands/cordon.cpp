@@ -83,24 +83,24 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode target, Nod
   Clock::time_point silent_until = Clock::now() + silence_max;
   Duration extra{0};
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
-    const auto names = fetch_services(target);
-    if (names) extra = std::max(extra, extra_wait_time(call.values, leaving(*names, node)));
+    const auto services = fetch_services(target);
+    if (services) extra = std::max(extra, extra_wait_time(call.values, leaving(*services, node)));
     const bool is_over = Clock::now() >= end + extra;
-    if (!names) {
-      const int code = names.error().exit_code;
+    if (!services) {
+      const int code = services.error().exit_code;
       const bool may_answer_later = code == exit_code::try_again || code == exit_code::no_node;
       if (!may_answer_later) return NameList{};  // a release that predates services
       if (!is_over) continue;
       return refuse(exit_code::try_again, "cannot check whether the services have moved: {}",
-                    names.error().message);
+                    services.error().message);
     }
-    const auto left = leaving(*names, node);
-    if (left.empty()) return *names;
+    const auto left = leaving(*services, node);
+    if (left.empty()) return *services;
     if (auto can = check_not_blocked(call.values, left); !can) return std::unexpected(can.error());
     const std::string what = still_there_text(left);
     if (is_over) {
       return refuse(exit_code::try_again, "{} because {}", what,
-                    why_still_there(target, *names, node));
+                    why_still_there(target, *services, node));
     }
     if (!is_quiet && !is_json && Clock::now() >= silent_until) {
       const bool has_delay =
@@ -350,17 +350,17 @@ Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const Tar
                                             Clock::time_point end) {
   const Clock::time_point ready_by = Clock::now() + readiness_wait;
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
-    const auto names = await_names(call, target, node, end);
-    if (!names) return std::unexpected(names.error());
-    auto obstacles = find_obstacles(call.values, target, node, stranded(*names, held, node));
+    const auto services = await_names(call, target, node, end);
+    if (!services) return std::unexpected(services.error());
+    auto obstacles = find_obstacles(call.values, target, node, stranded(*services, held, node));
     const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, [&](const Obstacle& it) {
       if (it.is_unready && Clock::now() < ready_by) return true;
-      const auto service = std::ranges::find(*names, it.what, &wire::ServiceStatus::name);
-      return it.is_transient && (service == names->end() || !lacks_spare_with_link(*service));
+      const auto service = std::ranges::find(*services, it.what, &wire::ServiceStatus::name);
+      return it.is_transient && (service == services->end() || !lacks_spare_with_link(*service));
     });
     if (might_pass && Clock::now() < end) continue;
     if (!obstacles || !obstacles->empty() || call.values.has_flag(Opt::quiet)) return obstacles;
-    for (const std::string& line : stranded_service_lines(*names, node)) {
+    for (const std::string& line : stranded_service_lines(*services, node)) {
       if (call.values.has_flag(Opt::json)) {
         print_error(line);
       } else {

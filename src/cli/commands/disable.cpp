@@ -59,9 +59,9 @@ Expected<net::ClientResponse> post(const Switch& it, std::string_view path, std:
 /// The goose's view of the service. None: there is no goose, or it does not list the service.
 std::optional<wire::ServiceStatus> look_up(Switch it) {
   it.target.timeout = std::min(it.target.timeout, goose_query_timeout);
-  const auto names = fetch_services(it.target).value_or(std::vector<wire::ServiceStatus>{});
-  const auto found = std::ranges::find(names, it.name, &wire::ServiceStatus::name);
-  return found == names.end() ? std::nullopt : std::optional{*found};
+  const auto services = fetch_services(it.target).value_or(std::vector<wire::ServiceStatus>{});
+  const auto found = std::ranges::find(services, it.name, &wire::ServiceStatus::name);
+  return found == services.end() ? std::nullopt : std::optional{*found};
 }
 
 /// Adds the machines on which a stop might have failed.

@@ -39,9 +39,9 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
 /// The service `name`, if it has a takeover delay. Otherwise the list is empty.
 std::vector<wire::ServiceStatus> with_delay(const TargetNode& node, const std::string& name) {
   if (name.empty()) return {};
-  auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
-  std::erase_if(names, [&name](const auto& it) { return it.name != name || !it.delay_ms; });
-  return names;
+  auto services = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
+  std::erase_if(services, [&name](const auto& it) { return it.name != name || !it.delay_ms; });
+  return services;
 }
 
 /// Only warns and lets the move proceed, because the service's on-goose hook might bring the link

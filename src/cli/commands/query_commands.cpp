@@ -84,7 +84,8 @@ bool has_cluster_vip(const wire::Status& status) {
 /// the node runs an older release without them.
 void print_names(TargetNode node, const Colorizer& paint) {
   node.timeout = std::min(node.timeout, goose_query_timeout);
-  if (const auto names = fetch_services(node)) print_lines(service_table_lines(*names, paint));
+  if (const auto services = fetch_services(node))
+    print_lines(service_table_lines(*services, paint));
   if (const auto jobs = fetch_jobs(node)) print_lines(job_table_lines(*jobs, paint));
 }
 

@@ -109,12 +109,12 @@ Expected<int> run_spread(const ParsedCommand& call) {
   if (!target) return std::unexpected(target.error());
   const auto by_operator = with_operator_cert(call.values, *target);
   if (!by_operator) return std::unexpected(by_operator.error());
-  auto names = fetch_services(*by_operator);
+  auto services = fetch_services(*by_operator);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   ForbiddenMoves forbidden;
-  while (names) {
-    if (const auto why = why_no_grants(*names)) return refuse(exit_code::try_again, *why);
-    const auto move = next_move(*names, forbidden);
+  while (services) {
+    if (const auto why = why_no_grants(*services)) return refuse(exit_code::try_again, *why);
+    const auto move = next_move(*services, forbidden);
     if (!move) break;
     const auto priority = [&](const wire::WaitingNode& node) {
       return priority_of(call.values, node, move->name);
@@ -128,10 +128,11 @@ Expected<int> run_spread(const ParsedCommand& call) {
                  address_or_id(move->to));
     }
     forbidden.moved_services.insert(move->name);
-    names = carry_out(call.values, *by_operator, *move);
+    services = carry_out(call.values, *by_operator, *move);
   }
-  if (!names) return std::unexpected(names.error());
-  if (!is_quiet) print_line(names->empty() ? "there are no services" : distribution_text(*names));
+  if (!services) return std::unexpected(services.error());
+  if (!is_quiet)
+    print_line(services->empty() ? "there are no services" : distribution_text(*services));
   return exit_code::success;
 }
 
