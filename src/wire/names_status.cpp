@@ -17,7 +17,7 @@ BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address, link_down))
 BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready, gave_up))
 BOOST_DESCRIBE_STRUCT(DisabledStatus, (), (since, because, stopped, ran_on))
 BOOST_DESCRIBE_STRUCT(ServiceStatus, (),
-                      (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
+                      (name, holder, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
                        delay_ms, stopping, disabled, link_down, units, vip_unusable, command_alive))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
@@ -27,6 +27,8 @@ BOOST_DESCRIBE_STRUCT(NameStatus, (),
                        insecure, secure, promise_ms, version, held_for_ms, state, why, vips,
                        disabled))
 
+template <>
+inline constexpr std::string_view json::json_key<&ServiceStatus::holder> = "goose";
 template <>
 inline constexpr bool json::is_lenient<NamesPage> = true;
 template <>
@@ -114,12 +116,12 @@ std::string describe_trouble(const ServiceStatus& service) {
     return service.stopping->address.value_or(short_id(service.stopping->id)) +
            " has not confirmed that the service has stopped" + takeover;
   }
-  if (!service.goose) {
+  if (!service.holder) {
     return "waiting another " + left +
            (delay.empty() ? " in case the service is still running somewhere"
                           : " for " + delay + " to end");
   }
-  return service.goose->address.value_or(short_id(service.goose->id)) + " is not responding" +
+  return service.holder->address.value_or(short_id(service.holder->id)) + " is not responding" +
          takeover;
 }
 

@@ -64,10 +64,9 @@ struct DisabledStatus {
 /// The goose's view of one name.
 struct ServiceStatus {
   std::string name{};
-  /// The holder: the node whose machine is running the service. It might be unresponsive: see
-  /// `free_in_ms`. None: the name has no holder, or the holder has not yet reported to a new
-  /// leader.
-  std::optional<GooseStatus> goose{};
+  /// The node whose machine is running the service. It might be unresponsive: see `free_in_ms`.
+  /// None: the name has no holder, or the holder has not yet reported to a new leader.
+  std::optional<GooseStatus> holder{};
   /// Why no machine can acquire the name, no matter how long it waits. None: a machine holds it or
   /// soon will.
   std::optional<std::string> cause{};
@@ -123,7 +122,7 @@ struct ServiceStatus {
 /// True if a planned move to the machine `to` would take the service from a machine whose network
 /// link is up to one whose link is down.
 [[nodiscard]] inline bool would_lose_link(const ServiceStatus& service, const WaitingNode& to) {
-  return to.link_down && service.goose && !service.link_down;
+  return to.link_down && service.holder && !service.link_down;
 }
 
 /// The response to GET /names, sorted by name. A duck fetches it from the goose in pages, because

@@ -25,7 +25,7 @@ std::string waiting_text(const wire::ServiceStatus& service) {
   std::string text = joined(service.waiting, [](const wire::WaitingNode& it) {
     return address_or_id(it) + (it.link_down ? " (link down)" : "");
   });
-  const bool has_machine = service.goose && !service.free_in_ms;
+  const bool has_machine = service.holder && !service.free_in_ms;
   const std::uint64_t waiting =
       service.runners - std::min<std::uint64_t>(service.runners, has_machine);
   if (waiting > service.waiting.size()) {
@@ -53,7 +53,7 @@ constexpr const char* link_down_text = "unreachable: the link for its virtual IP
 
 std::string leaves_text(const wire::ServiceStatus& service) {
   return "will move to another machine as soon as it has stopped on " +
-         address_or_id(*service.goose);
+         address_or_id(*service.holder);
 }
 
 /// Describes the service's most serious problem for an operator. Empty: there is none.
@@ -61,7 +61,7 @@ std::string remark_on(const wire::ServiceStatus& service) {
   if (service.disabled && !service.stopping)
     return disabled_text(*service.disabled) + stop_trouble_suffix(service);
   if (std::string trouble = wire::describe_trouble(service); !trouble.empty()) return trouble;
-  if (service.goose && service.leaves.value_or(false))
+  if (service.holder && service.leaves.value_or(false))
     return leaves_text(service) + stop_trouble_suffix(service);
   if (service.why) return *service.why;
   if (service.link_down) return link_down_text;
@@ -74,21 +74,21 @@ std::string remark_on(const wire::ServiceStatus& service) {
 
 /// True for a disabled service that no machine is holding or still stopping.
 bool is_switched_off(const wire::ServiceStatus& service) {
-  return service.disabled && !service.goose && !service.stopping;
+  return service.disabled && !service.holder && !service.stopping;
 }
 
 /// While the active machine is unresponsive, it is unknown whether it still holds the service.
 Table::Row row_of(const wire::ServiceStatus& service, bool shows_addresses) {
   const std::string remark = remark_on(service);
-  const bool is_sure = service.goose && !service.free_in_ms;
-  const auto silence = service.goose ? service.goose->heard_ms : std::nullopt;
+  const bool is_sure = service.holder && !service.free_in_ms;
+  const auto silence = service.holder ? service.holder->heard_ms : std::nullopt;
   const names::ServiceState state = service.state.value_or(names::ServiceState::unknown);
   const bool is_off = is_switched_off(service);
   const bool is_bad = (!is_sure && !is_off) || state == names::ServiceState::failing;
   const std::string_view without_holder = is_off ? "disabled" : "nowhere";
   Table::Row row{{.text = "  " + service.name},
-                 {.text = is_sure ? address_or_id(*service.goose) : "-"},
-                 {.text = std::string{service.goose ? wire::enum_name(state) : without_holder},
+                 {.text = is_sure ? address_or_id(*service.holder) : "-"},
+                 {.text = std::string{service.holder ? wire::enum_name(state) : without_holder},
                   .style = is_bad ? Style::red : Style::plain}};
   if (shows_addresses)
     row.push_back({.text = service.vips.empty() ? "-" : abbreviate_list(service.vips, 2)});
@@ -133,8 +133,8 @@ std::string disabled_text(const wire::DisabledStatus& disabled) {
 }
 
 std::string stop_trouble_suffix(const wire::ServiceStatus& service) {
-  if (!service.goose || service.state != names::ServiceState::stopping || !service.why) return {};
-  return "; on " + address_or_id(*service.goose) + ", " + *service.why;
+  if (!service.holder || service.state != names::ServiceState::stopping || !service.why) return {};
+  return "; on " + address_or_id(*service.holder) + ", " + *service.why;
 }
 
 Expected<std::vector<wire::ServiceStatus>> fetch_services(const TargetNode& node) {
@@ -155,7 +155,7 @@ std::optional<CommandError> suggest_name_option(TargetNode node, const std::stri
   const auto found = name_like(std::move(node), word);
   if (!found) return std::nullopt;
   why.message = found->name + " is a service" +
-                (found->goose ? " (currently on " + address_or_id(*found->goose) + ")" : "") +
+                (found->holder ? " (currently on " + address_or_id(*found->holder) + ")" : "") +
                 ", not a node; specify it with --name, as in `duckduckgoose status --name " +
                 found->name + "`";
   return why;
@@ -215,7 +215,7 @@ std::vector<std::string> service_lines(const wire::NameStatus& status,
                                ? "` to start the service, or to forget it if you have removed it"
                                : "` to start the service")));
   }
-  if (known->goose && known->leaves.value_or(false)) {
+  if (known->holder && known->leaves.value_or(false)) {
     lines.push_back(paint(Style::plain, "it " + leaves_text(*known)));
   }
   lines.push_back(paint(Style::plain, waiting_text(*known)));
@@ -231,10 +231,10 @@ std::vector<std::string> stranded_service_lines(const std::vector<wire::ServiceS
                                                 NodeId cordoned) {
   std::vector<std::string> lines;
   for (const wire::ServiceStatus& it : services) {
-    const bool is_there = it.goose && it.goose->id == cordoned;
+    const bool is_there = it.holder && it.holder->id == cordoned;
     if (!is_there || !it.waiting.empty() || it.cause) continue;
     const bool has_unready = std::ranges::any_of(it.machines, &wire::MachineState::unready);
-    lines.push_back(it.name + " stays on " + address_or_id(*it.goose) + " because " +
+    lines.push_back(it.name + " stays on " + address_or_id(*it.holder) + " because " +
                     (has_unready ? "no spare is ready (DUCK_READY)" : "it has no spare"));
   }
   return lines;

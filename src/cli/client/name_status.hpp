@@ -18,7 +18,7 @@ namespace duckduckgoose::cli {
 /// True if no reachable machine has or expects a runner for the service, for example because the
 /// service has been removed.
 [[nodiscard]] inline bool has_no_runners(const wire::ServiceStatus& service) {
-  return !service.goose && service.waiting.empty() && service.machines.empty();
+  return !service.holder && service.waiting.empty() && service.machines.empty();
 }
 
 /// Requests all services in the cluster, in alphabetical order. Fails like fetch().

@@ -39,7 +39,7 @@ bool lacks_spare_with_link(const wire::ServiceStatus& service) {
 /// it is not yet known which machine holds a service.
 NameList leaving(NameList names, NodeId node) {
   std::erase_if(names, [node](const wire::ServiceStatus& it) {
-    const bool may_be_there = it.goose      ? it.goose->id == node
+    const bool may_be_there = it.holder     ? it.holder->id == node
                               : it.stopping ? it.stopping->id == node
                                             : it.free_in_ms.has_value();
     return !may_be_there || it.waiting.empty() || lacks_spare_with_link(it);
@@ -163,7 +163,7 @@ std::vector<Held> held_by(TargetNode target, NodeId node, const NameList& servic
     if (holder && holder->id == node) held.push_back({name, address_or_id(*holder)});
   };
   if (const auto own = fetch_status(target)) add({}, own->status.goose);
-  for (const wire::ServiceStatus& it : services) add(it.name, it.goose);
+  for (const wire::ServiceStatus& it : services) add(it.name, it.holder);
   return held;
 }
 
@@ -196,7 +196,7 @@ Expectation expected_elsewhere(const Values& values, TargetNode target, NodeId n
   }
   std::erase_if(expected.services, [&](const wire::ServiceStatus& it) {
     if (was_cordoned) return !could_run(it, node);
-    if (!it.goose || it.goose->id != node) return true;
+    if (!it.holder || it.holder->id != node) return true;
     warn_if_unverified(values, it);
     return it.state != names::ServiceState::running;
   });
@@ -231,10 +231,11 @@ std::vector<std::string> stranded(const NameList& names, const std::vector<Held>
     if (!it.name.empty()) services.insert(it.name);
   }
   for (const wire::ServiceStatus& it : names) {
-    const bool is_there = it.goose ? it.goose->id == node : it.stopping && it.stopping->id == node;
+    const bool is_there =
+        it.holder ? it.holder->id == node : it.stopping && it.stopping->id == node;
     if (is_there) {
       services.insert(it.name);
-    } else if (it.goose || it.disabled || !it.waiting.empty()) {
+    } else if (it.holder || it.disabled || !it.waiting.empty()) {
       services.erase(it.name);
     }
   }

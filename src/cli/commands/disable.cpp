@@ -68,7 +68,7 @@ std::optional<wire::ServiceStatus> look_up(Switch it) {
 void add_suspects(const std::optional<wire::ServiceStatus>& service,
                   std::set<std::string>& machines) {
   if (!service) return;
-  if (service->goose && !service->free_in_ms) machines.insert(address_or_id(*service->goose));
+  if (service->holder && !service->free_in_ms) machines.insert(address_or_id(*service->holder));
   if (service->stopping && !service->free_in_ms) machines.insert(address_or_id(*service->stopping));
   for (const wire::MachineState& it : service->machines) {
     if (it.state == names::ServiceState::aside) machines.insert(address_or_id(it));
@@ -125,7 +125,7 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
 std::string where_it_ran(const std::optional<wire::ServiceStatus>& before,
                          const std::optional<wire::ServiceStatus>& after) {
   std::string machine;
-  if (before && before->goose) machine = address_or_id(*before->goose);
+  if (before && before->holder) machine = address_or_id(*before->holder);
   if (after && after->disabled && after->disabled->ran_on)
     machine = address_or_id(*after->disabled->ran_on);
   return machine.empty() ? "" : " It was running on " + machine + ".";

@@ -20,8 +20,8 @@ bool has_state_lasted(const wire::ServiceStatus& status, const wire::GooseStatus
 /// If the service has no holder, an earlier move has left it down, so earlier failures do count.
 MovedService::MovedService(const wire::ServiceStatus& before, NodeId from)
     : name_{before.name}, from_{from}, known_failures_{from} {
-  if (!before.goose) return;
-  if (before.goose->id == from) old_token_ = before.token;
+  if (!before.holder) return;
+  if (before.holder->id == from) old_token_ = before.token;
   for (const wire::MachineState& it : before.machines) {
     if (has_failed(it)) known_failures_.insert(it.id);
   }
@@ -31,17 +31,17 @@ void MovedService::update(Instant now, const wire::ServiceStatus& status, const 
   using enum names::ServiceState;
   if (is_settled_) return;
   if (status.disabled || (old_token_ && status.token == old_token_)) return succeed();
-  is_back_ = status.goose && status.goose->id == from_;
+  is_back_ = status.holder && status.holder->id == from_;
   note_failures(status);
   is_attempt_alive_ =
       !is_back_ && (status.command_alive || status.state == starting || status.state == running);
-  if (status.goose && !is_back_ && status.state == running && vip_failure_.empty() &&
-      has_state_lasted(status, *status.goose)) {
+  if (status.holder && !is_back_ && status.state == running && vip_failure_.empty() &&
+      has_state_lasted(status, *status.holder)) {
     return succeed();
   }
   const bool is_unknown =
-      status.goose && !is_back_ && !status.free_in_ms && status.state.value_or(unknown) == unknown;
-  const bool has_ended = !status.goose && status.waiting.empty();
+      status.holder && !is_back_ && !status.free_in_ms && status.state.value_or(unknown) == unknown;
+  const bool has_ended = !status.holder && status.waiting.empty();
   if (!is_back_ && !is_unknown && !has_ended) return out_of_sight_since_.reset();
   if (!out_of_sight_since_) out_of_sight_since_ = now;
   if (now < *out_of_sight_since_ + report_lag) return;
@@ -63,8 +63,8 @@ void MovedService::note_failures(const wire::ServiceStatus& status) {
   for (const wire::MachineState& it : status.machines) {
     if (has_failed(it) && known_failures_.insert(it.id).second) failure_ = failed_on(it, it.why);
   }
-  if (!status.goose || is_back_) return;
-  const wire::GooseStatus& holder = successor_.emplace(*status.goose);
+  if (!status.holder || is_back_) return;
+  const wire::GooseStatus& holder = successor_.emplace(*status.holder);
   if (status.free_in_ms) {
     note_silence(holder);
   } else if (status.state == names::ServiceState::failing) {

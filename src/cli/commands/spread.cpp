@@ -19,8 +19,8 @@ using NameList = std::vector<wire::ServiceStatus>;
 
 /// The machine that holds the service, if that is certain.
 std::optional<wire::WaitingNode> machine_of(const wire::ServiceStatus& service) {
-  if (!service.goose || service.free_in_ms) return std::nullopt;
-  return wire::WaitingNode{service.goose->id, service.goose->address};
+  if (!service.holder || service.free_in_ms) return std::nullopt;
+  return wire::WaitingNode{service.holder->id, service.holder->address};
 }
 
 /// How many services a machine holds. Each machine that holds or is waiting for a service has a

@@ -52,9 +52,9 @@ std::string follow_moves(const Values& values, std::vector<MovedService>& moves,
       const bool had_failed = !move.failure().empty();
       move.update(os::now(), status, responds);
       if (values.has_flag(Opt::quiet)) continue;
-      if (had_failed && move.failure().empty() && status.goose &&
+      if (had_failed && move.failure().empty() && status.holder &&
           status.state == names::ServiceState::running)
-        print_error(move.name() + " is now running on " + address_or_id(*status.goose));
+        print_error(move.name() + " is now running on " + address_or_id(*status.holder));
       if (!move.failure().empty() && printed.insert(move.failure()).second)
         print_error("warning: " + move.failure());
     }

@@ -104,8 +104,8 @@ bool is_only_a_witness_left(const Evidence& evidence) {
 void find_unheld_services(const Evidence& evidence, Findings& found) {
   if (!evidence.goose) return;
   for (const wire::ServiceStatus& service : evidence.results.services) {
-    if (service.goose && !service.free_in_ms) continue;
-    if (service.disabled && !service.goose && !service.stopping) continue;
+    if (service.holder && !service.free_in_ms) continue;
+    if (service.disabled && !service.holder && !service.stopping) continue;
     std::string why = wire::describe_trouble(service);
     Remedy remedy;  // without a command, `why` includes the fix
     if (!service.cause) remedy.command = "duckduckgoose wait --name " + service.name;
@@ -173,7 +173,7 @@ void find_unhealthy_services(const Evidence& evidence, Findings& found) {
       const bool is_listed = shared != evidence.results.services.end() && !shared->disabled;
       if (is_listed && shared->cause && shared->runners == 0) continue;
       // Already reported by find_unreachable_services().
-      if (is_listed && shared->link_down && shared->goose && shared->goose->id == member->id)
+      if (is_listed && shared->link_down && shared->holder && shared->holder->id == member->id)
         continue;
       const auto* const runner = runner_on(*member, name);
       const auto state = runner != nullptr ? runner->state : names::ServiceState::unknown;
@@ -196,13 +196,13 @@ void find_services_without_spare(const Evidence& evidence, Findings& found) {
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
   for (const wire::ServiceStatus& service : evidence.results.services) {
     const auto cordoned = cordoned_runners(evidence, service);
-    if (!service.goose || service.free_in_ms || cordoned.size() < service.waiting.size()) continue;
+    if (!service.holder || service.free_in_ms || cordoned.size() < service.waiting.size()) continue;
     if (service.disabled || is_spare_optional(evidence, service.name)) continue;
     if (is_refused_somewhere(evidence, service.name) ||
         find_unready_spares(evidence, service.name, found))
       continue;
     if (in_conflict.contains(service.name)) continue;  // it might be the one to stop
-    const std::string machine = address_or_id(*service.goose);
+    const std::string machine = address_or_id(*service.holder);
     names[{machine, cordoned}].push_back(service.name);
   }
   for (const auto& [place, alone] : names) {

@@ -230,14 +230,14 @@ void find_broken_services(const Evidence& evidence, Findings& found) {
     const auto shared =
         std::ranges::find(evidence.results.services, name, &wire::ServiceStatus::name);
     const bool is_lost =
-        shared != evidence.results.services.end() && (!shared->goose || shared->free_in_ms);
+        shared != evidence.results.services.end() && (!shared->holder || shared->free_in_ms);
     if (is_lost) continue;  // Already reported by find_unheld_services().
     // The goose said nothing, and the service might be running on its machine.
     if (shared == evidence.results.services.end() && evidence.goose->status == nullptr) continue;
     const bool runs_elsewhere =
         shared != evidence.results.services.end() && shared->state == running;
     const std::string where =
-        runs_elsewhere ? "is running on " + address_or_id(*shared->goose) +
+        runs_elsewhere ? "is running on " + address_or_id(*shared->holder) +
                              ", but no member confirms this; if that machine has been removed "
                              "from the cluster, stop its runner"
                        : "is not running on any machine";
@@ -248,8 +248,8 @@ void find_broken_services(const Evidence& evidence, Findings& found) {
 
 void find_unreachable_services(const Evidence& evidence, Findings& found) {
   for (const wire::ServiceStatus& service : evidence.results.services) {
-    if (!service.link_down || !service.goose || service.free_in_ms || service.disabled) continue;
-    found.add("vip_trouble", address_or_id(*service.goose),
+    if (!service.link_down || !service.holder || service.free_in_ms || service.disabled) continue;
+    found.add("vip_trouble", address_or_id(*service.holder),
               "is the active machine for " + service.name +
                   ", but clients cannot reach the service: the link for its virtual IP is down",
               {"ip -br address", true});

@@ -178,7 +178,7 @@ void add_cordoned_runners(ProbeResults& results) {
     for (const std::string& name : member->diagnostics.names) {
       auto it = std::ranges::find(results.services, name, &wire::ServiceStatus::name);
       if (it == results.services.end()) it = results.services.insert(it, {.name = name});
-      const bool has_it = it->goose && it->goose->id == member->id;
+      const bool has_it = it->holder && it->holder->id == member->id;
       if (!has_it) it->waiting.push_back({.id = member->id, .address = member->address});
     }
   }

@@ -24,10 +24,10 @@ bool NameHistory::update(const std::vector<wire::ServiceStatus>& services, Term 
   last_goose_ = last_goose;
   for (const wire::ServiceStatus& it : services) {
     NameState& last = states_[it.name];
-    const auto token = it.goose ? it.token : std::nullopt;
+    const auto token = it.holder ? it.token : std::nullopt;
     if (it.disabled) last.was_disabled = true;
     if (token == last.token) {
-      if (it.goose) last.heard_at = now - milliseconds{it.goose->heard_ms.value_or(0)};
+      if (it.holder) last.heard_at = now - milliseconds{it.holder->heard_ms.value_or(0)};
       if (token) record_silence(it.name, last, it.free_in_ms.has_value());
       last.is_link_down = it.link_down;
       record_outage(it, last, now);
@@ -151,7 +151,7 @@ void NameHistory::begin_turn(const wire::ServiceStatus& service, NameState& last
   changed_names_.insert(service.name);
   const bool longer = service.longer.value_or(false);
   last.token = service.token;
-  last.machine = service.goose->address.value_or(wire::short_id(service.goose->id));
+  last.machine = service.holder->address.value_or(wire::short_id(service.holder->id));
   last.is_silent = last.is_moving = false;
   last.is_link_down = service.link_down;
   if (!turns.empty() && turns.front().token == service.token) {
@@ -169,7 +169,7 @@ void NameHistory::begin_turn(const wire::ServiceStatus& service, NameState& last
   if (std::exchange(last.was_disabled, false))
     last.end_cause = {"enabled", "an operator enabled it"};
   wire::PastTenure turn{
-      .goose = {.id = service.goose->id, .address = service.goose->address},
+      .goose = {.id = service.holder->id, .address = service.holder->address},
       .term = term,
       .token = *service.token,
       .from = now - milliseconds{service.since_ms.value_or(0)},
@@ -199,7 +199,7 @@ void NameHistory::infer_turn_end(const wire::ServiceStatus& service, const wire:
   const NodeId id = turn.goose.id;
   const std::string machine = turn.goose.address.value_or(wire::short_id(id));
   const bool is_back =
-      service.goose->id == id ||
+      service.holder->id == id ||
       std::ranges::find(service.waiting, id, &wire::WaitingNode::id) != service.waiting.end();
   last.ended_at = turn.until;
   if (turn.until && !turn.is_estimate("until")) {

@@ -140,13 +140,13 @@ void NameFinder::find_conflict(wire::RunnerStatus runner,
                on_found = std::move(on_found)](const NamesResult& names) {
     if (!names) return;
     for (const wire::ServiceStatus& other : *names) {
-      if (other.name == name || !other.goose) continue;
+      if (other.name == name || !other.holder) continue;
       const auto shared =
           std::ranges::find_first_of(own, wire::resources_of(other.units, other.vips));
       if (shared == own.end()) continue;
       return on_found("the " + *shared + " is in use twice, because service " + other.name +
                       " also has it and is active on " +
-                      other.goose->address.value_or("another machine") +
+                      other.holder->address.value_or("another machine") +
                       "; stop the runners of one of the two services on all machines");
     }
   });

@@ -76,7 +76,7 @@ void show_state(auto& shown, const wire::RunnerStatus& holder) {
 void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
                   const std::vector<NodeId>& waiting, Instant now) {
   using names::ServiceState;
-  const bool is_held = shown.goose && !shown.free_in_ms;
+  const bool is_held = shown.holder && !shown.free_in_ms;
   if (is_held) shown.state = ServiceState::unknown;
   const auto& services = inputs.granter.services();
   const auto service = services.find(shown.name);
@@ -98,7 +98,7 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
     if (!wire::expects_spare(status)) shown.spare_optional = true;
     const bool is_gone =
         status.state == ServiceState::failed || status.state == ServiceState::stopped;
-    if (is_held && id == shown.goose->id) {
+    if (is_held && id == shown.holder->id) {
       show_state(shown, status);
       shown.units = status.units;
       shown.vip_unusable = status.vip_unusable;
@@ -164,7 +164,7 @@ void show_disabled(const StatusInputs& inputs, wire::ServiceStatus& shown, Insta
     shown.disabled->ran_on = {.id = *id, .address = display_address_of(inputs, *id)};
   }
   if (ms_of(entry->delay) > shown.delay_ms.value_or(0)) shown.delay_ms = ms_of(entry->delay);
-  if (shown.goose || shown.stopping) return;
+  if (shown.holder || shown.stopping) return;
   // Without a takeover delay, a failed stop does not block the name, but the operator must know.
   if (const auto id = inputs.granter.find_failed_stop(shown.name)) {
     shown.stopping = {.id = *id, .address = display_address_of(inputs, *id)};
@@ -211,10 +211,10 @@ wire::ServiceStatus service_status(const StatusInputs& inputs,
   } else {
     ++shown.runners;
   }
-  shown.goose = wire::GooseStatus{.id = *view.holder,
-                                  .address = display_address_of(inputs, *view.holder),
-                                  .since = {},
-                                  .heard_ms = ms_of(names::grant_length(promise) - left)};
+  shown.holder = wire::GooseStatus{.id = *view.holder,
+                                   .address = display_address_of(inputs, *view.holder),
+                                   .since = {},
+                                   .heard_ms = ms_of(names::grant_length(promise) - left)};
   shown.token = view.token;
   shown.since_ms = ms_of(now - view.since);
   if (view.is_inherited) shown.longer = true;
@@ -295,7 +295,7 @@ std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
     shown.cause = cause;
     shown.runners = 1;
     if (here) {
-      shown.goose = here->goose;
+      shown.holder = here->goose;
       shown.token = here->token;
       shown.since_ms = here->since_ms;
       shown.longer = here->longer;
@@ -312,14 +312,14 @@ wire::NameStatus remote_name_status(const StatusInputs& inputs, const wire::Serv
   status.disabled = entry.disabled;
   const std::string why_nowhere = wire::describe_trouble(entry);
   if (!why_nowhere.empty()) status.cause = why_nowhere;
-  if (!entry.goose || !why_nowhere.empty()) return status;
-  if (entry.goose->id == status.id) {
+  if (!entry.holder || !why_nowhere.empty()) return status;
+  if (entry.holder->id == status.id) {
     status.cause =
         "the service's command on " + status.address + " has just exited or has not started yet";
     return status;
   }
   status.token = entry.token;
-  status.goose = entry.goose;
+  status.goose = entry.holder;
   status.state = entry.state.value_or(names::ServiceState::unknown);
   status.why = entry.why;
   status.vips = entry.vips;

@@ -56,8 +56,8 @@ TEST(Findings, list_a_unit_or_vip_shared_by_two_services_first) {
 TEST(Findings, advise_no_spare_for_a_service_that_shares_its_vip_with_another) {
   using enum names::ServiceState;
   ProbeResults results = test::three_nodes();
-  results.services = {{.name = "db", .goose = {{.id = test::c, .address = "c:4001"}}},
-                      {.name = "pg", .goose = {{.id = test::a, .address = "a:4001"}}}};
+  results.services = {{.name = "db", .holder = {{.id = test::c, .address = "c:4001"}}},
+                      {.name = "pg", .holder = {{.id = test::a, .address = "a:4001"}}}};
   results.nodes[0].diagnostics.runners = {unit_runner("pg", running, "vip=10.0.0.7")};
   results.nodes[2].diagnostics.runners = {unit_runner("db", running, "vip=10.0.0.7")};
   EXPECT_THAT(codes_and_texts(results), ::testing::ElementsAre(StartsWith("name_twice")));

@@ -35,7 +35,7 @@ ProbeResults asked_on_a(QueryError silence, const std::string& error) {
 
 TEST(Reach, runner_of_the_same_service_outside_the_cluster_is_reported) {
   ProbeResults results = test::three_nodes();
-  results.services = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
+  results.services = {{.name = "web", .holder = wire::GooseStatus{.id = b}, .runners = 2}};
   results.nodes[0].diagnostics.names = results.nodes[1].diagnostics.names = {"web"};
   const auto finding =
       testing::HasSubstr("c:4001 runs web outside this cluster (with a different DUCK_PORT");
@@ -157,7 +157,7 @@ TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
 TEST(Findings, do_not_advise_starting_a_spare_if_only_the_witness_is_left) {
   ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const wire::GooseStatus holder{.id = b, .address = "b:4001"};
-  results.services = {{.name = "web", .goose = holder, .runners = 1}};
+  results.services = {{.name = "web", .holder = holder, .runners = 1}};
   EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("start a spare")));
   results.nodes[0].status->role = wire::NodeRole::witness;
   EXPECT_THAT(
@@ -180,7 +180,7 @@ TEST(Findings, name_a_removed_machine_that_still_runs_a_service) {
   results.nodes[0].diagnostics.names = {"web"};
   results.nodes[0].diagnostics.runners = {{.name = "web", .state = names::ServiceState::waiting}};
   const wire::GooseStatus removed{.id = NodeId{0xd}, .address = "d:4001"};
-  results.services = {{.name = "web", .goose = removed, .runners = 2}};
+  results.services = {{.name = "web", .holder = removed, .runners = 2}};
   results.services[0].state = names::ServiceState::running;
   EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("web is running on d:4001")));
   results.services[0].state = names::ServiceState::starting;
@@ -250,7 +250,7 @@ TEST(Reach, machine_is_reported_as_down_despite_stale_connections_to_it) {
 
 wire::ServiceStatus on_b(std::string name) {
   return {.name = std::move(name),
-          .goose = wire::GooseStatus{.id = b, .address = "b:4001"},
+          .holder = wire::GooseStatus{.id = b, .address = "b:4001"},
           .runners = 1};
 }
 

@@ -358,13 +358,13 @@ TEST(Findings, report_services_that_are_down_or_have_no_spare) {
   ProbeResults results = test::three_nodes();
   const auto on_c = [](std::string name) {
     return wire::ServiceStatus{.name = std::move(name),
-                               .goose = wire::GooseStatus{.id = c, .address = "c:4001"},
+                               .holder = wire::GooseStatus{.id = c, .address = "c:4001"},
                                .runners = 1};
   };
   for (const char* const name : {"mail", "web", "report", "stock"}) {
     results.services.push_back(on_c(name));
   }
-  results.services[2].goose.reset();
+  results.services[2].holder.reset();
   results.services[2].free_in_ms = 900;
   results.services[3].free_in_ms = 700;
   EXPECT_THAT(

@@ -14,7 +14,7 @@ struct PlannedMove : testing::Test {
 
   static wire::ServiceStatus on(std::uint64_t node, State state, std::uint64_t state_ms = 0) {
     return {.name = "web",
-            .goose = wire::GooseStatus{.id = NodeId{node}, .address = "n" + std::to_string(node)},
+            .holder = wire::GooseStatus{.id = NodeId{node}, .address = "n" + std::to_string(node)},
             .token = Token{2},
             .state = state,
             .state_ms = state_ms};
@@ -125,7 +125,7 @@ TEST_F(PlannedMove, follows_a_service_that_had_already_left) {
 
 TEST_F(PlannedMove, fails_if_the_new_machine_dies_within_the_first_second) {
   auto status = on(2, State::running, 1100);
-  status.goose->heard_ms = 600;
+  status.holder->heard_ms = 600;
   EXPECT_EQ(see(status), "open");
   status.state.reset();
   status.free_in_ms = 900;

@@ -22,7 +22,7 @@ wire::ServiceStatus on(const wire::WaitingNode& machine, std::string name,
                        std::vector<wire::WaitingNode> waiting) {
   return {
       .name = std::move(name),
-      .goose =
+      .holder =
           wire::GooseStatus{
               .id = machine.id, .address = machine.address, .since = std::nullopt, .heard_ms = 12},
       .token = Token{1795478400127002},
@@ -35,7 +35,7 @@ wire::ServiceStatus on(const wire::WaitingNode& machine, std::string name,
 /// A service on a machine that has not responded to the goose for 800 ms.
 wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
   wire::ServiceStatus it = on(machine, std::move(name), {b, c});
-  it.goose->heard_ms = 800;
+  it.holder->heard_ms = 800;
   it.free_in_ms = 1100;
   it.runners = 2;
   it.state.reset();
@@ -88,7 +88,7 @@ TEST(NamesText, shows_a_minimum_duration_if_the_service_predates_the_goose) {
 
 TEST(NamesText, replaces_control_characters_in_untrusted_text) {
   wire::ServiceStatus mail = on(c, "ma\x1b[31mil", {});
-  mail.goose->address = "c\n:4001";
+  mail.holder->address = "c\n:4001";
   EXPECT_THAT(service_table_lines({mail}, plain).back(),
               testing::StartsWith("  ma?[31mil     c?:4001"));
 }

@@ -90,7 +90,7 @@ TEST(NameHistory, records_that_a_service_stopped_while_there_was_no_goose) {
         .tenures = {
             {.goose = {.id = NodeId{1}, .address = "a:4001"}, .token = Token{7}, .from = began}}}});
   const wire::ServiceStatus again{.name = "mail",
-                                  .goose = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
+                                  .holder = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
                                   .token = Token{8}};
   const NameHistory::LastGoose goose{
       .id = NodeId{2}, .until = began + 60s, .is_estimate = false, .detection_delay = 1250ms};

@@ -108,8 +108,8 @@ TEST_F(SharedNames, all_nodes_report_the_same_holder_for_a_service) {
     ASSERT_EQ(page.names.size(), 1U);
     const wire::ServiceStatus& mail = page.names.front();
     EXPECT_EQ(mail.name, "mail");
-    EXPECT_EQ(mail.goose->id, cluster["b"].id());
-    EXPECT_EQ(mail.goose->address, cluster["b"].address());
+    EXPECT_EQ(mail.holder->id, cluster["b"].id());
+    EXPECT_EQ(mail.holder->address, cluster["b"].address());
     EXPECT_EQ(mail.runners, 2U);
     EXPECT_EQ(mail.waiting.front().id, cluster["c"].id());
     EXPECT_FALSE(mail.free_in_ms);
@@ -178,7 +178,7 @@ TEST_F(SharedNames, runners_local_node_explains_why_the_service_is_unassigned) {
   runner.end();
   ASSERT_TRUE(cluster.until([&] {
     const auto all = names("b").names;
-    return all.size() == 1 && all.front().cause && !all.front().goose;
+    return all.size() == 1 && all.front().cause && !all.front().holder;
   }));
   EXPECT_EQ(names("b").names.front().cause,
             "on " + cluster["b"].address() + ", its on-duck hook fails");
@@ -361,10 +361,10 @@ TEST_F(SharedNames, are_all_listed_right_after_a_goose_change) {
   ASSERT_EQ(code("a", "POST", "/handover", "{}"), 200U);
   const wire::NamesPage page = names("a");
   ASSERT_EQ(page.names.size(), 2U);
-  EXPECT_EQ(page.names[0].goose->id, cluster["b"].id());
+  EXPECT_EQ(page.names[0].holder->id, cluster["b"].id());
   EXPECT_EQ(page.names[0].longer, true)
       << "expected since_ms to be only a lower bound, because an earlier goose granted the service";
-  EXPECT_EQ(page.names[1].goose->id, cluster["c"].id());
+  EXPECT_EQ(page.names[1].holder->id, cluster["c"].id());
 }
 
 TEST_F(SharedNames, duck_fetches_a_long_service_list_from_the_goose_in_pages) {
@@ -413,7 +413,7 @@ TEST(NameHistory, evicts_the_oldest_services_when_the_history_is_full) {
   NameHistory turns;
   const auto look = [&](int day) {
     return turns.update({{.name = "job-" + std::to_string(1000 + day),
-                          .goose = wire::GooseStatus{.id = NodeId{1}},
+                          .holder = wire::GooseStatus{.id = NodeId{1}},
                           .token = Token{1000U + static_cast<std::uint64_t>(day)}}},
                         Term{1}, wire::WallTime{std::chrono::hours{24 * day}});
   };

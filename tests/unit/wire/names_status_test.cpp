@@ -12,7 +12,7 @@ constexpr NodeId c{0xc1b2c3d4e5f60718};
 
 ServiceStatus mail() {
   return {.name = "mail",
-          .goose = GooseStatus{.id = c, .address = "c:4001", .since = {}, .heard_ms = 12},
+          .holder = GooseStatus{.id = c, .address = "c:4001", .since = {}, .heard_ms = 12},
           .token = Token{1795478400127002},
           .since_ms = 10800000,
           .longer = true,
@@ -76,7 +76,7 @@ TEST(Names, explain_why_a_service_has_no_responsive_active_machine) {
   EXPECT_EQ(describe_trouble(stuck), "the goose is old")
       << "expected the cause instead of a countdown, because waiting does not resolve it";
   ServiceStatus strange = report();
-  strange.goose->address.reset();
+  strange.holder->address.reset();
   strange.free_in_ms = ~std::uint64_t{0};
   EXPECT_EQ(describe_trouble(strange),
             "c1b2c3d4 is not responding; another machine can take over in 60 min");
