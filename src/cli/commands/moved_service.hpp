@@ -12,7 +12,7 @@
 namespace duckduckgoose::cli {
 
 /// Judges the result of a planned move from successive reports of the goose, as described in
-/// docs/operating.md. This class performs no I/O.
+/// docs/operating.md. Its only I/O is the Probe, which can block.
 class MovedService {
  public:
   /// How long the service must have run on its new machine.
