@@ -72,11 +72,11 @@ KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
            "boost/crc.hpp": "datadir", "boost/locale": "datadir",
            "CLI/": "cli", "openssl/": "trust"}
 
-# Limits on lines of code. Comments and blank lines are excluded, so that the limits never
+# Limits on lines of code in src/. Comments and blank lines are excluded, so that the limits never
 # discourage a comment.
 FILE_LINES_MAX = 400
-# In src/, the member functions of a class count towards that class instead of their file, so moving
-# them to a second file gains nothing. No part of the classes listed here has a job of its own.
+# The member functions of a class count towards that class instead of their file, so moving them to
+# a second file gains nothing. No part of the classes listed here has a job of its own.
 CLASS_LINES_MAX = 400
 LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 960}
 COLUMNS_MAX = 100
@@ -144,14 +144,9 @@ def room_of(path):
     return room, ROOMS.get(room, max(ROOMS.values()) + 1)
 
 
-def number_of_code_lines(path, lines):
-    """Counts the lines that are not comments, docstrings or blank."""
-    text = "\n".join(lines)
-    if path.suffix == ".py":
-        text = re.sub(r'^\s*"""[\s\S]*?"""$', "", text, flags=re.MULTILINE)
-    comment = "//" if path.suffix in {".c", ".cpp", ".hpp", ".js"} else "#"
-    code = [line.strip() for line in text.split("\n")]
-    return sum(line != "" and not line.startswith(comment) for line in code)
+def number_of_code_lines(lines):
+    """Counts the lines that are not comments or blank."""
+    return sum(line != "" and not line.startswith("//") for line in map(str.strip, lines))
 
 
 def code_lines(lines):
@@ -269,12 +264,12 @@ def libraries_stay_in_their_folder(tree):
 
 def member_functions(path, lines):
     """Yields the class and the number of code lines of each member function in a file in src/."""
-    if path.parts[0] != "src" or path.suffix != ".cpp":
+    if path.suffix != ".cpp":
         return
     head = r"^(?:[\w\[][^(\n]*?\s)?((?:[A-Z]\w*::)+)~?\w+\("
     body = r"(?:.*\}$|.*\n(?:.+\n|\n(?= ))*?(?:\}|.*\{\})$(?=\n\n))"
     for found in re.finditer(head + body, "\n".join(lines) + "\n", re.MULTILINE):
-        yield found[1][:-2], number_of_code_lines(path, found[0].split("\n"))
+        yield found[1][:-2], number_of_code_lines(found[0].split("\n"))
 
 
 @rule
@@ -291,9 +286,8 @@ def classes_are_small(tree):
 
 @rule
 def files_are_short(tree):
-    # The library stays a single file in each language, so that other projects can copy it.
-    for path, lines in tree.under(*(it for it in PROGRAMS if it != "library")):
-        number = number_of_code_lines(path, lines)
+    for path, lines in tree.under("src"):
+        number = number_of_code_lines(lines)
         number -= sum(it for _, it in member_functions(path, lines))
         if number > FILE_LINES_MAX:
             yield path, 1, f"{number} lines of code; limit: {FILE_LINES_MAX}"

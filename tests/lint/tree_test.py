@@ -44,7 +44,6 @@ BREAKS = [
     ("libraries_stay_in_their_folder", "src/node/node.cpp", "#include <boost/asio.hpp>\n"),
     ("libraries_stay_in_their_folder", "src/node/node.cpp", '#include "net/link_impl.hpp"\n'),
     ("libraries_stay_in_their_folder", "src/net/link.cpp", "#include <boost/spirit.hpp>\n"),
-    ("files_are_short", "scripts/build", "true\n" * 401),
     ("files_are_short", "src/raft/vote.cpp", "int vote;\n" * 401),
     ("classes_are_small", "src/raft/vote.cpp", "void Vote::count() {\n" + "  a();\n" * 399 + "}\n"),
     ("lines_are_short", "src/raft/vote.cpp", "// " + "a" * 98 + "\n"),
@@ -82,7 +81,7 @@ ALLOWED = [
     ("docs/kept.md", "see https://example.org/work/home\n"),
     ("docs/votes.md", "# One `vote`, a-b?\n\n[1](#one-vote-a-b), [2](../src), [3](http://a/#b)\n"),
     ("src/raft/vote.cpp", "// a comment\n\n" * 500),
-    ("scripts/build", "# a comment\n\n" * 500),
+    ("tests/vote_test.py", "vote()\n" * 401),
     ("src/raft/vote.cpp", "// RFC 8305, section 5; thesis 3.4; OPODIS 2021,\n// section 5.\n"),
     ("docs/votes.md", "## 1. Votes\n\n### Rule 1\n\n| I1 | one |\n\nSection 1, rule 1, I1.\n"),
 ]
