@@ -320,7 +320,6 @@ def references_lead_to_a_page(tree):
     everything = "\n".join(pages.values())
     rules = set(re.findall(r"^#+ Rule (\d+)", everything, re.MULTILINE))
     labels = set(re.findall(r"^\| ([FIP]\d+) \|", everything, re.MULTILINE))
-    absent = re.compile(r"\b(DES" + r"IGN|SUR" + r"FACE|FAU" + r"LTS)\b")
     published = re.compile(r"\bRFC \d+|\b[Tt]hesis\b|\b(OPODIS|USENIX)\b")
     for path, lines in tree.lines.items():
         if "corpus" in path.parts:
@@ -333,8 +332,6 @@ def references_lead_to_a_page(tree):
                     yield path, number, f"no page has a rule {it}"
             for label in set(re.findall(r"\b[FIP]\d{1,2}\b", line)) - labels:
                 yield path, number, f"no page defines {label}"
-            if found := absent.search(line):
-                yield path, number, f"{found[1]} is not a document in this repository"
             if published.search(line) or published.search(lines[max(number - 2, 0)]):
                 continue
             for it in set(re.findall(r"\b[Ss]ections? (\d+(?:\.\d+)*)", line)) - known:

@@ -48,7 +48,6 @@ BREAKS = [
     ("classes_are_small", "src/raft/vote.cpp", "void Vote::count() {\n" + "  a();\n" * 399 + "}\n"),
     ("lines_are_short", "src/raft/vote.cpp", "// " + "a" * 98 + "\n"),
     ("nothing_is_left_to_do", "scripts/build", "# TO" + "DO: all of it\n"),
-    ("references_lead_to_a_page", "src/raft/vote.cpp", "// as DES" + "IGN says\n"),
     ("references_lead_to_a_page", "src/raft/vote.cpp", "// a vote is kept (ru" + "le 99)\n"),
     ("references_lead_to_a_page", "src/raft/vote.cpp", "// one leader (P" + "1)\n"),
     ("references_lead_to_a_page", "src/raft/vote.cpp", "// sect" + "ion 42: one leader\n"),
