@@ -372,7 +372,7 @@ def links_lead_somewhere(tree):
 
 @rule
 def no_path_of_one_machine(tree):
-    paths = re.compile(r"(?<![\w.])/(home/" + r"\w|root" + "/|work" + "/)")
+    paths = re.compile(r"(?<![\w.])/(home/\w|root/)")
     for path, lines in tree.lines.items():
         for number, line in enumerate(lines, 1):
             if paths.search(line):

@@ -77,7 +77,7 @@ ALLOWED = [
     ("src/raft/vote.hpp", "#pragma once\n\nstruct Vote;\n"),
     ("src/raft/vote.hpp", "#pragma once\n\n/// One.\ntemplate <class T>\nstruct Vote {};\n"),
     ("src/wire/names.hpp", "#pragma once\n\n#define DDG_DESCRIBE(type) type\n"),
-    ("docs/kept.md", "see https://example.org/work/home\n"),
+    ("docs/kept.md", "see https://example.org/home/page\n"),
     ("docs/votes.md", "# One `vote`, a-b?\n\n[1](#one-vote-a-b), [2](../src), [3](http://a/#b)\n"),
     ("src/raft/vote.cpp", "// a comment\n\n" * 500),
     ("tests/vote_test.py", "vote()\n" * 401),
