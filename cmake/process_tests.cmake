@@ -77,10 +77,13 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS process_tests.txt
 file(READ process_tests.txt listed)
 string(REGEX REPLACE "#[^\n]*|\\\\\n" "" listed "${listed}")
 
-file(GLOB scripts CONFIGURE_DEPENDS e2e/cli/*_test.py)
-list(TRANSFORM scripts REPLACE ".*/(.*)_test.py" "\\1")
+file(GLOB_RECURSE scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/e2e/cli
+  e2e/cli/*_test.py)
+list(TRANSFORM scripts REPLACE "_test\\.py$" "")
+list(TRANSFORM scripts REPLACE "/" ".")
+string(REGEX MATCHALL "e2e\\.cli\\.[^ \n]+" listed_modules "${listed}")
 foreach(name IN LISTS scripts)
-  if(NOT listed MATCHES " e2e.cli.${name}_test[ \n]")
+  if(NOT "e2e.cli.${name}_test" IN_LIST listed_modules)
     ddg_add_process_test(cli.${name} slow,dev e2e.cli.${name}_test $program)
   endif()
 endforeach()

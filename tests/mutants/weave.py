@@ -84,7 +84,7 @@ def read_mutants(path):
 
 def process_test(listing, tests):
     """The command that runs tests from one tests/e2e/cli/ script, each given as "SCRIPT TEST"."""
-    module = "tests.e2e.cli." + tests[0].split()[0].removesuffix(".py")
+    module = "tests.e2e.cli." + tests[0].split()[0].removesuffix(".py").replace("/", ".")
     names = [test.split()[1] for test in tests]
     return " ".join(["/usr/bin/python3 -B", f'"{listing.parent}/with_mutant.py"',
                      "$<TARGET_FILE:mutated_duckduckgoose>", module, *names])
@@ -134,7 +134,7 @@ def print_process_tests(mutants, listing):
     killers = sorted({killer.removeprefix("process ") for mutant in mutants
                       for killer in mutant.killers if killer.startswith("process ")})
     for script, tests in itertools.groupby(killers, lambda it: it.split()[0]):
-        name = f"mutants.none.{script.removesuffix('_test.py')}"
+        name = f"mutants.none.{script.removesuffix('_test.py').replace('/', '.')}"
         print(f"add_test(NAME {name} COMMAND {process_test(listing, list(tests))})")
         print(f"set_tests_properties({name} PROPERTIES TIMEOUT 600 LABELS quick"
               " SKIP_RETURN_CODE 77)")
