@@ -55,7 +55,7 @@ class Install(unittest.TestCase):
         self.assertIn(b"leader election and automatic failover for Linux", manual)
 
     def test_installed_binary_passes_the_basic_end_to_end_tests(self):
-        run(sys.executable, "-B", "-m", "tests.e2e.cli.failover_test",
+        run(sys.executable, "-B", "-m", "tests.e2e.cli.cluster.failover_test",
             self.prefix / "bin/duckduckgoose", cwd=self.prefix,
             env=os.environ | {"PYTHONPATH": str(ROOT)})
 
