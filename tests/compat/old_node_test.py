@@ -3,7 +3,7 @@
 usage: old_node_test.py PROGRAM
 """
 
-from tests.e2e.cli import runner_test
+from tests.e2e.cli.services import runner_test
 from tests.support import harness
 
 
