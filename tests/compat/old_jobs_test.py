@@ -5,7 +5,7 @@ usage: old_jobs_test.py PROGRAM [CLASS]
 
 import sys
 
-from tests.e2e.cli import job_test
+from tests.e2e.cli.jobs import job_test
 from tests.released import building
 from tests.support import ROOT, harness
 

@@ -17,8 +17,8 @@ import time
 import unittest
 from collections.abc import Callable, Iterator
 
-from tests.e2e.cli.job_idioms import (CRON, DIFFERENCES, IDIOMS, STATUS_LINES, Difference, Idiom,
-                                      Until)
+from tests.e2e.cli.jobs.job_idioms import (CRON, DIFFERENCES, IDIOMS, STATUS_LINES, Difference,
+                                           Idiom, Until)
 from tests.support import harness, pages, processes
 
 PARALLEL = 6

@@ -6,7 +6,7 @@ import os
 import pty
 import subprocess
 
-from tests.e2e.cli.job_test import ELSEWHERE, UNTIL_DONE, JobTest
+from tests.e2e.cli.jobs.job_test import ELSEWHERE, UNTIL_DONE, JobTest
 from tests.support import harness, processes
 from tests.support.runner_fixture import Runner
 

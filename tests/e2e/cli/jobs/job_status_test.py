@@ -3,7 +3,7 @@
 import json
 import urllib.request
 
-from tests.e2e.cli.job_test import UNTIL_DONE, JobTest
+from tests.e2e.cli.jobs.job_test import UNTIL_DONE, JobTest
 from tests.support import fake_runner, harness
 
 

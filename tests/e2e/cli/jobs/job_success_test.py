@@ -9,9 +9,9 @@ import sys
 import unittest
 import urllib.request
 
-from tests.e2e.cli import job_idioms, job_idioms_test
-from tests.e2e.cli.job_retry_test import ServiceJobTest
-from tests.e2e.cli.job_test import UNTIL_DONE
+from tests.e2e.cli.jobs import job_idioms, job_idioms_test
+from tests.e2e.cli.jobs.job_retry_test import ServiceJobTest
+from tests.e2e.cli.jobs.job_test import UNTIL_DONE
 from tests.support import ROOT, harness, processes
 from tests.support.fake_socket_node import Connection, FakeSocketNode
 from tests.support.runner_fixture import Runner
