@@ -8,7 +8,7 @@ import sys
 import unittest
 from unittest import mock
 
-from tests.e2e.cli.unit_test import WithScript
+from tests.e2e.cli.units.unit_test import WithScript
 from tests.packaging import old_kernel
 from tests.support import harness, sandbox
 from tests.support.processes import alive, child_named

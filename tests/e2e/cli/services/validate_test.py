@@ -4,8 +4,8 @@ import os
 import pathlib
 import subprocess
 
-from tests.e2e.cli import unit_test
-from tests.e2e.cli.unit_test import NAMES, RUN
+from tests.e2e.cli.units import unit_test
+from tests.e2e.cli.units.unit_test import NAMES, RUN
 from tests.support import harness, sandbox
 
 DEFAULTS = pathlib.Path("/etc/default/duckduckgoose")

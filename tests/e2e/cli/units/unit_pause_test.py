@@ -8,7 +8,7 @@ import itertools
 import os
 import signal
 
-from tests.e2e.cli import unit_group_test, unit_test
+from tests.e2e.cli.units import unit_group_test, unit_test
 from tests.support import harness, sandbox
 
 RESPONSE_TIME_S = 0.2

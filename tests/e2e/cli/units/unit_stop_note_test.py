@@ -1,6 +1,6 @@
 """The note about a unit that was stopped by hand. A script stands in for systemctl."""
 
-from tests.e2e.cli.unit_test import RUN, WithScript
+from tests.e2e.cli.units.unit_test import RUN, WithScript
 from tests.support import sandbox
 
 

@@ -8,8 +8,8 @@ import pathlib
 import signal
 import time
 
-from tests.e2e.cli import unit_test
-from tests.e2e.cli.unit_test import GUARD, LOADED, NAMES, RUN
+from tests.e2e.cli.units import unit_test
+from tests.e2e.cli.units.unit_test import GUARD, LOADED, NAMES, RUN
 from tests.support import harness, sandbox
 
 START, STOP = "start --no-block {}.service", "stop --no-block {}.service"

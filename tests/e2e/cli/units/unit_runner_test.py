@@ -13,8 +13,8 @@ import signal
 import socket
 import subprocess
 
-from tests.e2e.cli import unit_test
-from tests.e2e.cli.unit_test import LOADED, RUN, ask_guard
+from tests.e2e.cli.units import unit_test
+from tests.e2e.cli.units.unit_test import LOADED, RUN, ask_guard
 from tests.support import harness, sandbox
 from tests.support.runner_fixture import Runner
 
