@@ -115,7 +115,8 @@ class Page(unittest.TestCase):
             with self.subTest(title):
                 self.assertEqual(first_table(section(self.page, title)), text,
                                  "expected the table to match the help text; to update the page, "
-                                 "run: python3 -m tests.e2e.cli.commands_page PROGRAM --write")
+                                 "run: python3 -m tests.e2e.cli.usage.commands_page PROGRAM "
+                                 "--write")
 
     def test_has_all_exit_codes(self):
         (_, body), = help_text.sections(help_of(), "Exit codes")
