@@ -20,7 +20,7 @@ else()
 endif()
 
 if(NOT DDG_ALL_TESTS)
-  set(ddg_omitted_tests compat e2e/page fuzz lint mutants packaging)
+  set(ddg_omitted_tests compat e2e/page fuzz lint machine_faults mutants packaging)
   list(REMOVE_ITEM present ${ddg_omitted_tests})
 endif()
 

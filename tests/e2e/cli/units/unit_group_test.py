@@ -1,7 +1,7 @@
 """UNIT= with several units and with oneshot units, and --unit. As in unit_test.py, a script stands
 in for systemctl, and a directory for each control group.
 
-tests/packaging/groups_test.py uses a real systemd.
+tests/machine_faults/groups_test.py uses a real systemd.
 """
 
 import pathlib

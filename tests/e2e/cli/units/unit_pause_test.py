@@ -1,6 +1,6 @@
 """Checks that the runner gives a slow systemd time to begin a queued job.
 
-As in unit_test.py, a script stands in for systemctl. tests/packaging/unit_matrix.py stops many
+As in unit_test.py, a script stands in for systemctl. tests/machine_faults/unit_matrix.py stops many
 units at once on a real systemd.
 """
 

@@ -1,6 +1,6 @@
 """A runner with UNIT=: failed stops, skipped starts, a lost guard, and units in several services.
 
-As in unit_test.py, a script stands in for systemctl. tests/packaging/oneshot_test.py and
+As in unit_test.py, a script stands in for systemctl. tests/machine_faults/oneshot_test.py and
 units_test.py use a real systemd.
 """
 

@@ -1,7 +1,7 @@
 """UNIT= without systemd: a script stands in for systemctl, and a directory for the control group.
 
 Each test sets what `systemctl show` prints, and inspects the recorded calls.
-tests/packaging/units_test.py uses a real systemd.
+tests/machine_faults/units_test.py uses a real systemd.
 """
 
 import fcntl

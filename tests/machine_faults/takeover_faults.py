@@ -3,7 +3,7 @@
 import concurrent.futures
 import time
 
-from tests.packaging import takeover_services, unit_faults
+from tests.machine_faults import takeover_services, unit_faults
 from tests.packaging.machines import partitioned
 from tests.support import harness
 

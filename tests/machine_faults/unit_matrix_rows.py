@@ -3,7 +3,7 @@
 import itertools
 import random
 
-from tests.packaging.unit_matrix_work import DIRECTORY
+from tests.machine_faults.unit_matrix_work import DIRECTORY
 
 WORK = "/usr/local/bin/work %N"
 STOPS = {

@@ -10,7 +10,8 @@ import platform
 import shutil
 import time
 
-from tests.packaging import machines, observers, virtual_machine
+from tests.machine_faults import virtual_machine
+from tests.packaging import machines, observers
 from tests.support import debian, harness, namespaces, skips
 
 SERVICES = "mail", "web"

@@ -18,7 +18,8 @@ container on two machines.
 import collections
 import time
 
-from tests.packaging import machines, observers, takeover_faults, takeover_services
+from tests.machine_faults import takeover_faults, takeover_services
+from tests.packaging import machines, observers
 from tests.support import driver, faults
 
 # The takeover delay. The --on-duck hook gets a quarter of it, which leaves the database 2.5 s more

@@ -16,7 +16,8 @@ import itertools
 import time
 import urllib.request
 
-from tests.packaging import machines, observers, status_faults
+from tests.machine_faults import status_faults
+from tests.packaging import machines, observers
 from tests.support import driver
 from tests.support.observer import Observer
 

@@ -12,8 +12,8 @@ import itertools
 import re
 import time
 
+from tests.machine_faults.unit_faults import Faults, Service
 from tests.packaging import machines, observers
-from tests.packaging.unit_faults import Faults, Service
 from tests.support import driver, faults
 
 SERVICES = [Service("web", "nginx.service", "nginx"),

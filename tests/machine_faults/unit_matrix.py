@@ -26,8 +26,9 @@ import threading
 import time
 import unittest
 
-from tests.packaging import machines, observers, unit_matrix_rows
-from tests.packaging import unit_matrix_work as work
+from tests.machine_faults import unit_matrix_rows
+from tests.machine_faults import unit_matrix_work as work
+from tests.packaging import machines, observers
 from tests.support import driver, harness
 
 PATIENCE_S = 60  # A service can take up to 30 s to resume after `systemctl reset-failed`.
