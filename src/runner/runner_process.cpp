@@ -8,7 +8,6 @@
 #include "datadir/version.hpp"
 #include "os/exit_code.hpp"
 #include "os/process/orphan_reaper.hpp"
-#include "os/process/program.hpp"
 #include "runner/job_messages.hpp"
 #include "runner/name_lease_source.hpp"
 #include "runner/store_lease_source.hpp"
@@ -450,11 +449,6 @@ void RunnerProcess::report_state() {
   if (std::exchange(grace_warning_, warning) != warning && !warning.empty())
     log_.warn("setting", warning);
   names::Report report = report_of(facts());
-  // The exit code of our own `unit end` would look like that of the unit's ExecStop=.
-  if (report.on_duck_failure == os::describe_exit(exit_code::no) &&
-      !unit_stop_failure(settings_).empty()) {
-    report.on_duck_failure = "a unit's stop failed or timed out";
-  }
   failed_start_.amend(report, net::Loop::now(), driver_->supervisor().stand_aside().demotion());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
   if (!file_watch_.warning().empty()) report.notes.push_back(file_watch_.warning());

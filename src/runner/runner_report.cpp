@@ -256,6 +256,9 @@ names::Report report_of(const RunnerFacts& facts) {
   if (!facts.settings.uses_library) {
     report.on_duck_failure = facts.driver.supervisor().last_hook().displayed_failure();
   }
+  // The exit code of our own `unit end` would look like that of the unit's ExecStop=.
+  if (report.on_duck_failure && !unit_stop_failure(facts.settings).empty())
+    report.on_duck_failure = "a unit's stop failed or timed out";
   report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
   if (std::string note = grace_warning(facts); !note.empty())
     report.notes.push_back(std::move(note));
