@@ -379,8 +379,8 @@ static int64_t time_of(clockid_t clock) {
   return (int64_t)now.tv_sec * 1000 * MS + now.tv_nsec / 1000;
 }
 
-// The same clock as the node's (docs/decisions.md, "One clock"): raw hardware time plus the time
-// spent in suspend. chrony slews all other clocks by up to 8%.
+// The same clock as the node's (docs/internals/decisions.md, "One clock"): raw hardware time plus
+// the time spent in suspend. chrony slews all other clocks by up to 8%.
 //
 // The time spent in suspend is CLOCK_BOOTTIME minus CLOCK_MONOTONIC. A stall between the two reads
 // can only make that difference too small, so the largest value seen is the right one.

@@ -7,7 +7,7 @@ function plain(text) {
   gsub(/'/, "\\(aq", text)
   gsub(/`/, "\\(ga", text)
   gsub(/~/, "\\(ti", text)
-  gsub(/docs\/[a-z0-9.-]+\.md/, "/usr/share/doc/duckduckgoose/&", text)
+  gsub(/docs\/[a-z0-9.\/-]+\.md/, "/usr/share/doc/duckduckgoose/&", text)
   return (text ~ /^\./ ? "\\&" : "") text
 }
 

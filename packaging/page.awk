@@ -1,16 +1,19 @@
 # Adapts a Markdown page for /usr/share/doc/duckduckgoose. Drops the comments meant for tests, and
 # corrects links to files that are installed under a different path. Links to files that are not
 # installed become plain text, and images are removed.
-# Variable: page ("README.md", "docs/services.md").
+# Variable: page ("README.md", "docs/services.md", "docs/internals/safety.md").
 
 # Returns a link's target relative to the installed page, or "" if the file is not installed.
 function installed(link, path, up) {
   if (link ~ /^#|:\/\//) return link
-  up = page ~ /\// ? "../" : ""
-  path = link
+  up = page
+  sub(/[^\/]*$/, "", up)
+  path = up link
+  gsub(/[^\/]+/, "..", up)
   sub(/#.*/, "", path)
-  if (up != "" && !sub(/^\.\.\//, "", path)) path = "docs/" path
-  if (path ~ /^(docs\/[^\/]*|README|CHANGELOG|SECURITY)\.md$/) return link
+  # Resolves each "..", so that the path is relative to the root of the repository.
+  while (sub(/[^\/.]+\/\.\.\//, "", path)) continue
+  if (path ~ /^(docs\/.*|README|CHANGELOG|SECURITY)\.md$/) return link
   if (path == "LICENSE") return up "copyright"
   if (path ~ /^packaging\/[^\/]*\.(conf|yml)$/) return up "examples/" substr(path, 11)
   return ""

@@ -37,7 +37,7 @@ manual_page() {
     put "share/man/man1/$1.1"
 }
 
-for file in README.md CHANGELOG.md SECURITY.md docs/*.md; do
+for file in README.md CHANGELOG.md SECURITY.md docs/*.md docs/*/*.md; do
   awk -v page="$file" -f packaging/page.awk "$file" | put "$doc/$file"
 done
 put "$doc/copyright" <LICENSE

@@ -9,7 +9,7 @@ file(GLOB present CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   unit/*/CMakeLists.txt unit/supervise/*/CMakeLists.txt)
 list(TRANSFORM present REPLACE "/CMakeLists.txt" "")
 
-# Each build type runs only the tests that it is meant for; see docs/testing.md. `lint` means only
+# Each build type runs only the tests that it is meant for; see docs/internals/testing.md. `lint` means only
 # that directory itself, not its subdirectories.
 if(DDG_SANITIZE STREQUAL "thread")
   list(FILTER present INCLUDE REGEX "^(e2e/library|unit/(net|node|os|trust))$")

@@ -50,7 +50,7 @@ public class Worker {
 
   /**
    * Returns a permit with at least WORK_MS left, or nothing if this replica must not begin any
-   * work. The factors 1.25 and 0.9 allow for clock drift: see docs/safety.md.
+   * work. The factors 1.25 and 0.9 allow for clock drift: see docs/internals/safety.md.
    */
   static synchronized Optional<Permit> askToWork() {
     try {

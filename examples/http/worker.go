@@ -41,7 +41,7 @@ var turn struct {
 
 // askToWork returns a fencing token and a deadline that is at least workTime away. No other replica
 // works before the deadline. If ok is false, this replica must not begin any work. The factors 5/4
-// and 9/10 allow for clock drift: see docs/safety.md.
+// and 9/10 allow for clock drift: see docs/internals/safety.md.
 func askToWork() (token int64, deadline time.Time, ok bool) {
 	askedAt := time.Now() // The hold counts from before the request, on the monotonic clock.
 	token, heldFor, err := askForHold()

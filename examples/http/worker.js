@@ -19,7 +19,7 @@ const DRAIN_MS = 5000;
 
 // askToWork() returns a fencing token and a deadline that is at least WORK_MS away, or null if this
 // replica must not begin any work. No other replica works until performance.now() reaches the
-// deadline. The factors 1.25 and 0.9 allow for clock drift: see docs/safety.md.
+// deadline. The factors 1.25 and 0.9 allow for clock drift: see docs/internals/safety.md.
 let lastToken, readyAt;
 async function askToWork() {
   try {

@@ -99,7 +99,7 @@ void ClusterChaos::take(ClusterAction action) {
 }
 
 /// Freezes either the node or its keeper, and never a node whose keeper might be late. If neither
-/// of them can run, nothing can kill the command (docs/safety.md).
+/// of them can run, nothing can kill the command (docs/internals/safety.md).
 void ClusterChaos::freeze(std::size_t place, ClusterAction action) {
   cluster_.resume(place);
   if (action == ClusterAction::freeze && plan_.has_programs && plan_.late_keepers > 0) return;

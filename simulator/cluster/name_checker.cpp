@@ -88,7 +88,7 @@ void NameChecker::hear(const std::string& line) {
 }
 
 /// Never freezes both a runner and its keeper. If neither of them can run, nothing can kill the
-/// command (docs/safety.md).
+/// command (docs/internals/safety.md).
 void NameChecker::act(Duration promise) {
   if (runners_.empty() || prng_.below(2) == 0) return;
   const auto chosen =

@@ -159,7 +159,7 @@ void StoreChaos::ask_for_heir() {
 }
 
 /// Never freezes both a runner and its keeper. If neither of them can run, nothing can kill the
-/// command (docs/safety.md).
+/// command (docs/internals/safety.md).
 void StoreChaos::act_on(SimCluster::Runner& runner, std::uint64_t action) {
   constexpr std::array<std::string_view, actions_on_runner> words{
       "kill", "kill the keeper of", "kill both of", "freeze", "freeze the keeper of",

@@ -39,8 +39,8 @@ membership::Profile any_profile(Prng& prng, const std::string& address, std::siz
 }
 
 /// A run fails if there is still no goose this many promises after the faults stop. The stricter
-/// limits in docs/testing.md (3 promises at the median, 6 at the 99.9th percentile) apply across
-/// many runs.
+/// limits in docs/internals/testing.md (3 promises at the median, 6 at the 99.9th percentile) apply
+/// across many runs.
 constexpr int goose_due_within = 20;
 
 /// Within this many promises after the faults, every change must take effect or be reported lost.

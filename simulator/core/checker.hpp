@@ -15,8 +15,9 @@
 namespace duckduckgoose::sim {
 
 /// Observes the world from outside, keeps its own history and records the first violated invariant.
-/// docs/testing.md lists the invariants. The checker relies on disks, messages and responses, and
-/// asks the core only whether it is leader and until when. I8 is checked by running a seed twice.
+/// docs/internals/testing.md lists the invariants. The checker relies on disks, messages and
+/// responses, and asks the core only whether it is leader and until when. I8 is checked by running
+/// a seed twice.
 class Checker {
  public:
   /// Where a process's data came from.

@@ -29,9 +29,9 @@ class Report {
   /// qualifies.
   [[nodiscard]] std::string liveness();
 
-  /// True if the limits in docs/testing.md are met: a goose within 3 promises at the median and
-  /// within 6 in 99.9% of runs, and no further change of goose in 99.9% of runs. Always true if
-  /// there are too few runs.
+  /// True if the limits in docs/internals/testing.md are met: a goose within 3 promises at the
+  /// median and within 6 in 99.9% of runs, and no further change of goose in 99.9% of runs. Always
+  /// true if there are too few runs.
   [[nodiscard]] bool is_lively();
 
   [[nodiscard]] std::uint64_t violations() const { return violations_; }

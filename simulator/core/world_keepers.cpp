@@ -98,8 +98,8 @@ void World::give_keeper(KeeperIndex keeper, const keeper::Event& event) {
   if (orders.kill_node) plan(EntryKind::keeper_kills, now_ + prng_.up_to(proof_within));
 }
 
-/// While a node is stalled and its keeper is late, nothing can kill the command. docs/safety.md
-/// documents this limit, so the checker must not report it.
+/// While a node is stalled and its keeper is late, nothing can kill the command.
+/// docs/internals/safety.md documents this limit, so the checker must not report it.
 void World::excuse(const Watcher& watcher) {
   const Place& place = places_[watcher.place];
   const bool node_stands_still = place.life == watcher.life && (place.stopped || place.busy);

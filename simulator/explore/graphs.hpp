@@ -41,9 +41,10 @@ struct GraphResult {
   double goose_after = 0;
 };
 
-/// Runs cases and checks the guarantees in docs/testing.md. The invariants must always hold. If any
-/// voter can reach a majority, a goose must emerge within 6 promises and stay for the next 30. A
-/// goose that cannot reach a majority must go silent within one promise plus one heartbeat.
+/// Runs cases and checks the guarantees in docs/internals/testing.md. The invariants must always
+/// hold. If any voter can reach a majority, a goose must emerge within 6 promises and stay for the
+/// next 30. A goose that cannot reach a majority must go silent within one promise plus one
+/// heartbeat.
 class Graphs {
  public:
   /// Prepares one world for each possible goose.

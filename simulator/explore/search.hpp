@@ -19,8 +19,8 @@
 namespace duckduckgoose::sim {
 
 /// Explores every interleaving in a small world and checks each state against the leader and vote
-/// invariants in docs/testing.md. The search is breadth-first, so it finds the shortest trace to a
-/// violation.
+/// invariants in docs/internals/testing.md. The search is breadth-first, so it finds the shortest
+/// trace to a violation.
 ///
 /// Only one of a set of equivalent states is expanded.
 class Search {

@@ -45,7 +45,7 @@ struct SmallWorld {
   bool doubles = false;       ///< A message can be delivered any number of times.
   /// The search merges states that differ only in their election timers or by a permutation of the
   /// nodes, and tries independent moves in only one order. It then gets much further, but can miss
-  /// states (docs/testing.md).
+  /// states (docs/internals/testing.md).
   bool takes_shortcuts = true;
 };
 

@@ -27,8 +27,8 @@ int replay_nodes(std::uint64_t seed, Workload workload);
 int stores(std::uint64_t seeds, std::uint64_t from, bool keeps_going);
 int replay_stores(std::uint64_t seed);
 
-/// Runs every graph in docs/testing.md with every possible goose. `only` selects a single case and
-/// prints its trace.
+/// Runs every graph in docs/internals/testing.md with every possible goose. `only` selects a single
+/// case and prints its trace.
 int graphs(const std::optional<std::string>& only);
 
 /// Explores each small world exhaustively, up to `states_max` states per world. `only` selects a

@@ -17,8 +17,8 @@ namespace duckduckgoose::datadir {
 ///
 /// load() returns the most recently saved record, or either the old or the new one if the node died
 /// during a save. If load() can read neither, it fails rather than guess. Once a save has returned,
-/// load() never reports the directory as empty. docs/state-file.md describes the files and their
-/// format, and explains why this holds after any crash.
+/// load() never reports the directory as empty. docs/internals/state-file.md describes the files
+/// and their format, and explains why this holds after any crash.
 class Directory {
  public:
   /// Opens the directory `path` and locks it for this object's lifetime. `files` must outlive the

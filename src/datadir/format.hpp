@@ -31,8 +31,8 @@ struct FormatError {
   bool operator==(const FormatError&) const = default;
 };
 
-/// Serialises a record as human-readable text (docs/state-file.md), stamped with the program
-/// `version`.
+/// Serialises a record as human-readable text (docs/internals/state-file.md), stamped with the
+/// program `version`.
 [[nodiscard]] std::string to_text(const Record& record, std::string_view version);
 
 /// Assembles a record from its two parts. The hot part (the first `hot_bytes` bytes) consists of

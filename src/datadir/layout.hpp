@@ -2,7 +2,8 @@
 
 #include <string_view>
 
-/// The names of the files in a data directory (docs/state-file.md), and phrases for error messages.
+/// The names of the files in a data directory (docs/internals/state-file.md), and phrases for error
+/// messages.
 namespace duckduckgoose::datadir {
 
 inline constexpr const char* record_name = "record";

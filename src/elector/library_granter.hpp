@@ -14,7 +14,7 @@ namespace duckduckgoose::elector {
 
 /// Decides which program can work under a sidecar's lease (--library-socket). A grant is a hold
 /// (rule E9) that includes the program's takeover delay, and that a confirmed stop ends early. This
-/// class implements rules L3 to L8 of docs/safety.md, and performs no I/O.
+/// class implements rules L3 to L8 of docs/internals/safety.md, and performs no I/O.
 ///
 /// The caller passes open_until() to LeaseElector::set_granted_until() before it sends a response.
 class LibraryGranter {

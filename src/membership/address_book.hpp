@@ -130,7 +130,7 @@ class AddressBook final : public NodeNamer {
   /// known by host name, and the addresses of the other connected nodes. Only this function drops
   /// old addresses. Losing a connection does not change the list, because an election often
   /// follows. If the list had changed, saving the vote would rewrite the whole file instead of one
-  /// sector, which would slow the election down (docs/state-file.md).
+  /// sector, which would slow the election down (docs/internals/state-file.md).
   void choose_addresses(const std::vector<NodeId>& linked);
   void save_address_of(NodeId id) { save(address_of(id)); }
   /// The addresses for Record::addresses, at most `addresses_max`.

@@ -9,7 +9,7 @@
 #include "membership/bootstrap.hpp"
 
 /// How a node that is not in a cluster yet (a "fresh" node) joins an existing cluster, or creates
-/// ("founds") a new one with others. See "How a cluster begins" in docs/membership.md.
+/// ("founds") a new one with others. See "How a cluster begins" in docs/internals/membership.md.
 namespace duckduckgoose::membership {
 
 /// The response from one address (a target) that a node polled while looking for its cluster.

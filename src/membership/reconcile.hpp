@@ -10,7 +10,7 @@
 #include "raft/text.hpp"
 
 /// Cluster membership, as value types: how a cluster is created and joined, and how its leader
-/// maintains the set of voters. See docs/membership.md.
+/// maintains the set of voters. See docs/internals/membership.md.
 namespace duckduckgoose::membership {
 
 /// A voter is considered silent after this long without acknowledging a heartbeat. If the number of
@@ -148,7 +148,7 @@ struct Reconciliation {
 /// Each change adds or drops at most one voter. A change is returned only if a majority has
 /// acknowledged `config` and a majority of the new voters is responsive. Unless a node dies or
 /// returns in the meantime, the changes converge on an odd number of voters. `leader_view` needs
-/// only ObserverFilter::promotable. See docs/membership.md, and docs/protocol.md, rule 7.
+/// only ObserverFilter::promotable. See docs/internals/membership.md, and docs/protocol.md, rule 7.
 [[nodiscard]] std::optional<Reconciliation> reconcile(const Configuration& config,
                                                       const LeaderView& leader_view);
 

@@ -6,7 +6,7 @@
 #include "raft/configuration.hpp"
 
 /// Detects that a new node runs on the host of a voter whose data directory was lost. See "How a
-/// cluster ends" in docs/membership.md.
+/// cluster ends" in docs/internals/membership.md.
 namespace duckduckgoose::membership {
 
 /// Returns a new node's predecessor: the voter that previously ran at the same address and has lost

@@ -34,7 +34,7 @@ namespace duckduckgoose::net {
 /// Calls `hold`, which returns the end of the hold that it has granted, if any. Returns how many
 /// milliseconds the client can rely on it. The client measures that time on its own clock, starting
 /// before it sent the request. The client's clock might run slower than this machine's, so the
-/// reported time is shorter than the actual hold (docs/safety.md).
+/// reported time is shorter than the actual hold (docs/internals/safety.md).
 [[nodiscard]] inline std::uint64_t grant_hold(
     std::uint64_t wanted_ms, const std::function<std::optional<Instant>(Duration)>& hold) {
   using namespace std::chrono_literals;

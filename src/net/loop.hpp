@@ -55,11 +55,11 @@ class Loop {
   Loop& operator=(const Loop&) = delete;
 
   /// Returns os::now(), which keeps running during suspend and is unaffected by stepping or slewing
-  /// the wall clock (docs/decisions.md, "One clock").
+  /// the wall clock (docs/internals/decisions.md, "One clock").
   [[nodiscard]] static Instant now();
 
   /// The wall clock, in Unix milliseconds. No lease or election depends on it. For its few uses,
-  /// see docs/decisions.md, "One clock".
+  /// see docs/internals/decisions.md, "One clock".
   [[nodiscard]] static std::uint64_t unix_ms();
 
   /// Runs `work` in a new detached thread, so that a slow disk does not block the loop. Returns

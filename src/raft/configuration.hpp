@@ -32,8 +32,8 @@ struct RemovedNode {
 };
 
 /// The limits that a leader observes when it automatically adds and drops voters
-/// (docs/membership.md). They are part of the configuration so that every leader applies the same
-/// ones.
+/// (docs/internals/membership.md). They are part of the configuration so that every leader applies
+/// the same ones.
 struct Limits {
   int voters = 5;  ///< The maximum number of voters. Always odd.
   /// How long a voter must be unreachable before the leader replaces it with an observer (a

@@ -6,7 +6,8 @@
 #include "base/types.hpp"
 
 /// Timings that keep voters from campaigning at the same time and splitting the vote. They affect
-/// only how soon a leader is elected: safety rests on votes and promises (docs/safety.md).
+/// only how soon a leader is elected: safety rests on votes and promises
+/// (docs/internals/safety.md).
 ///
 /// `jitter` is the random part of a node's election timeout, and `jitter_max` is its upper bound.
 namespace duckduckgoose::election {

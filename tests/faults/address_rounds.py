@@ -89,7 +89,7 @@ class AddressRounds(driver.Rounds):
         victim = holder if self.chance.random() < 0.9 else self.chance.choice(self.nodes)
         if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
             # Losing both the node and the keeper right after a firewall flush is a known
-            # limitation; see docs/safety.md.
+            # limitation; see docs/internals/safety.md.
             self.until(f"host {victim.number} has its firewall rules or is not the goose",
                        lambda: not victim.is_goose() or has_rules(victim))
         self.victims.add(victim)

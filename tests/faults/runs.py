@@ -66,7 +66,7 @@ class Runs:
         return faults.names(cls.fault_kind)
 
     def is_claimed(self, fault, word):
-        """Whether docs/safety.md guarantees that the command is killed in time after this fault."""
+        """Whether docs/internals/safety.md guarantees a timely kill after this fault."""
         waited = self.faults.waited_s
         if fault == "both_stopped":
             return self.containment == "pidns"  # The frozen keeper itself is killed in time.

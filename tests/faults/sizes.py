@@ -2,8 +2,8 @@
 
 usage: sizes.py PROGRAM [TEST...]
 
-At each size there must be one goose, and the number of voters that docs/membership.md specifies.
-The responses to the client must not contradict each other.
+At each size there must be one goose, and the number of voters that docs/internals/membership.md
+specifies. The responses to the client must not contradict each other.
 """
 
 import signal

@@ -365,7 +365,7 @@ def links_lead_somewhere(tree):
                 yield path, number, f"broken link: {link}"
         elif path.parts[0] != "tests":  # Some tests contain the output of earlier releases.
             for number, line in enumerate(lines, 1):
-                for page in re.findall(r"\bdocs/[\w-]+\.md\b", line):
+                for page in re.findall(r"\bdocs/[\w./-]+\.md\b", line):
                     if pathlib.Path(page) not in tree.lines:
                         yield path, number, f"there is no {page}"
 

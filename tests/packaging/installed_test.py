@@ -7,6 +7,7 @@ usage: installed_test.py PROGRAM FOLDER-OF-THE-PACKAGE
 """
 
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -30,6 +31,18 @@ class Installed(unittest.TestCase):
             with self.subTest(page.name):
                 self.assertEqual(list(tree.dead_links(page)), [])
                 self.assertNotIn("<!--", page.read_text(encoding="utf-8"))
+
+    def test_every_page_is_installed_and_keeps_its_links_to_other_pages(self):
+        def links(page):
+            return re.findall(r"\]\(([^()\s#:]+\.md)[#)]", page.read_text(encoding="utf-8"))
+
+        pages = {ROOT / it for it in ("README.md", "CHANGELOG.md", "SECURITY.md")}
+        pages.update((ROOT / "docs").rglob("*.md"))
+        for page in pages:
+            name = page.relative_to(ROOT)
+            with self.subTest(name):
+                kept = [it for it in links(page) if (page.parent / it).resolve() in pages]
+                self.assertEqual(links(self.share / "doc/duckduckgoose" / name), kept)
 
     def test_ansible_role_is_complete(self):
         source, installed = (

@@ -12,7 +12,7 @@
 namespace duckduckgoose::sim {
 
 /// Observes one machine's programs and virtual IP from outside, without looking at the state of the
-/// supervisor or the keeper. docs/testing.md lists its invariants.
+/// supervisor or the keeper. docs/internals/testing.md lists its invariants.
 class WorkChecker {
  public:
   WorkChecker(const fake::World& world, const SupervisorWorld& setup)

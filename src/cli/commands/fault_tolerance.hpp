@@ -16,9 +16,9 @@ struct FaultTolerance {
 
 /// Estimates the effect of removing `gone`. `status` must come from the goose, because only the
 /// goose knows all observers, and its `diagnostics` say whether any can be promoted. The estimate
-/// applies two of the rules for choosing voters (docs/membership.md): their number is odd, and an
-/// observer replaces a removed voter. membership::reconcile() has the full rules, but needs the
-/// leader's view of each peer, which a status does not include.
+/// applies two of the rules for choosing voters (docs/internals/membership.md): their number is
+/// odd, and an observer replaces a removed voter. membership::reconcile() has the full rules, but
+/// needs the leader's view of each peer, which a status does not include.
 [[nodiscard]] FaultTolerance tolerance_without(const wire::Status& status, NodeId gone);
 
 /// True if the cluster could not survive any voter failure once `gone` is removed. False if `gone`

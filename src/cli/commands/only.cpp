@@ -231,7 +231,8 @@ class Run {
       const Duration left = time - net::Loop::now();
       if (has_ended() || left <= 0us) return has_ended();
       pollfd wait{.fd = signals_.get(), .events = POLLIN, .revents = 0};
-      // poll(2)'s clock can be up to 8% slower than ours (docs/decisions.md, "One clock").
+      // poll(2)'s clock can be up to 8% slower than ours (docs/internals/decisions.md, "One
+      // clock").
       const auto part = std::chrono::ceil<std::chrono::milliseconds>(left * 9 / 10);
       poll(&wait, 1, static_cast<int>(part.count()));
     }

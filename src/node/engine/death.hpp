@@ -10,7 +10,7 @@
 #include "wire/request.hpp"
 
 /// A keeper proves its node's death by revealing bytes that only the two of them knew. The other
-/// nodes have seen only the hash of those bytes. See docs/safety.md.
+/// nodes have seen only the hash of those bytes. See docs/internals/safety.md.
 namespace duckduckgoose::node {
 
 /// The hash of the proof, which the node publishes as part of its incarnation.

@@ -23,8 +23,8 @@
 
 namespace duckduckgoose::os {
 
-/// The mechanisms for killing all processes of the goose's command (docs/safety.md), from the least
-/// reliable to the most reliable.
+/// The mechanisms for killing all processes of the goose's command (docs/internals/safety.md), from
+/// the least reliable to the most reliable.
 enum class ContainLevel {
   sweep,  ///< This process kills its descendants repeatedly until none is left.
   /// Like `sweep`, but this process is PID 1 of its PID namespace. If this process dies, the kernel

@@ -46,7 +46,7 @@ void close_all() {
     scan = (scan + 1) % scans_per_thread_search;
     const Duration left =
         std::clamp<Duration>(deadline.load() - now(), Duration{0}, track_interval);
-    // poll(2)'s clock can run up to 8% slow (docs/decisions.md, "One clock").
+    // poll(2)'s clock can run up to 8% slow (docs/internals/decisions.md, "One clock").
     await_exit(parent, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
   }
   while (!containment.kill_all_as_child(sweep_timeout)) {

@@ -106,7 +106,7 @@ void KeeperChannel::send_status(const std::string& message) {
 
 /// Detects a hung keeper. If this node was stalled itself, it cannot tell whether the keeper was
 /// silent, so it restarts the measurement. Time that the keeper spends waiting for a CPU does not
-/// count either (docs/safety.md).
+/// count either (docs/internals/safety.md).
 void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
   const std::uint64_t heard = liveness_->keeper_ticks;
   if (std::exchange(last_ticks_, heard) != heard) {

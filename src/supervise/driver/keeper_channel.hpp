@@ -14,8 +14,8 @@
 
 namespace duckduckgoose::supervise {
 
-/// The connection from a node or runner to its keeper (docs/safety.md). It also detects a hung
-/// keeper. If there is no keeper, this class does nothing.
+/// The connection from a node or runner to its keeper (docs/internals/safety.md). It also detects a
+/// hung keeper. If there is no keeper, this class does nothing.
 class KeeperChannel {
  public:
   struct Listener {

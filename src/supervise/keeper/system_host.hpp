@@ -11,7 +11,7 @@
 
 /// The process that watches a node. KeeperCore makes the decisions, Keeper performs its effects,
 /// and run_keeper() makes the system calls. The keeper is single-threaded, resolves no host names
-/// and implements no protocol. See docs/safety.md.
+/// and implements no protocol. See docs/internals/safety.md.
 namespace duckduckgoose::keeper {
 
 /// The main function of the child process. `socket` is its end of the socketpair to the keeper.

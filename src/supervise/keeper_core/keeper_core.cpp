@@ -11,7 +11,7 @@ Effects KeeperCore::step(Instant now, const Event& event) {
   ensure(now >= now_);
   now_ = now;
   // A keeper that was stalled itself cannot know whether its node was silent, so it restarts the
-  // measurement (docs/safety.md).
+  // measurement (docs/internals/safety.md).
   const bool was_late = wake_at_ && now_ > *wake_at_ + stall_threshold(promise_);
   if (was_late && silence_) silence_.emplace(now_);
   std::visit([this](const auto& it) { on(it); }, event);

@@ -12,7 +12,8 @@
 #include "supervise/keeper_core/silence.hpp"
 
 /// The keeper's decision logic, as a value type: when to kill its node, when to stop the goose's
-/// command, and when it is safe to tell the voters that the node has died. See docs/safety.md.
+/// command, and when it is safe to tell the voters that the node has died. See
+/// docs/internals/safety.md.
 namespace duckduckgoose::keeper {
 
 /// A sign of life from the node. A goose sends one every few milliseconds (see beat_interval()).

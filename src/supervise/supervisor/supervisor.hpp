@@ -37,7 +37,7 @@ struct SupervisorStates {
 };
 
 /// Decides when this machine's workload runs. The keeper starts the programs, and stops them in
-/// time even without being told to (docs/safety.md).
+/// time even without being told to (docs/internals/safety.md).
 ///
 /// The supervisor does no I/O: each event produces one Effects. The "last hook" is the on-duck
 /// hook, and a "warm command" (--warm) also runs without a lease. Four smaller state machines hold

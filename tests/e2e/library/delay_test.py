@@ -1,4 +1,4 @@
-"""Tests the library's takeover delay on three nodes, as argued in docs/safety.md.
+"""Tests the library's takeover delay on three nodes, as argued in docs/internals/safety.md.
 
 usage: delay_test.py PROGRAM LIBRARY
 """

@@ -37,8 +37,8 @@ struct Case {
   bool is_one_silent = false;
 };
 
-// The prediction must match how the goose chooses voters (docs/membership.md): their number is odd,
-// and observers fill vacancies.
+// The prediction must match how the goose chooses voters (docs/internals/membership.md): their
+// number is odd, and observers fill vacancies.
 TEST(FaultTolerance, is_predicted_for_the_removal_of_a_node) {
   for (const Case& it : {
            Case{"five without one are three", 5, 0, 2, {2, 1}},

@@ -28,7 +28,7 @@ std::string complaint(const std::string& text) {
 }
 
 TEST(Format, matches_the_example_in_the_documentation) {
-  std::ifstream page(DDG_SOURCE_DIR "/docs/state-file.md");
+  std::ifstream page(DDG_SOURCE_DIR "/docs/internals/state-file.md");
   const std::string text((std::istreambuf_iterator<char>(page)), {});
   Record record = full_record();
   record.cluster.name = "duck-island";  // the documentation's example uses this name

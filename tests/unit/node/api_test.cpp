@@ -65,7 +65,7 @@ TEST_F(ThreeNodes, serve_a_quorum_confirmed_status_from_both_goose_and_duck) {
   EXPECT_THAT(options.body, ::testing::Not(HasSubstr("confirmed")));
 }
 
-// A response must not be confirmed without a quorum (invariant I7 in docs/testing.md).
+// A response must not be confirmed without a quorum (invariant I7 in docs/internals/testing.md).
 TEST_F(ThreeNodes, reject_a_request_for_confirmed_status_with_503_after_quorum_loss) {
   cluster.kill("b");
   cluster.kill("c");

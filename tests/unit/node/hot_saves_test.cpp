@@ -8,7 +8,7 @@
 #include "test_cluster.hpp"
 
 /// Saves during an election delay the next goose, so each of them must be a hot save, which
-/// overwrites one sector of the state file in place (docs/state-file.md).
+/// overwrites one sector of the state file in place (docs/internals/state-file.md).
 namespace duckduckgoose::node::testing {
 namespace {
 

@@ -13,7 +13,7 @@ std::string trace_of(std::uint64_t seed) {
   return text + std::to_string(result.digest);
 }
 
-// The same seed produces a byte-identical trace (I8 in docs/testing.md).
+// The same seed produces a byte-identical trace (I8 in docs/internals/testing.md).
 TEST(Determinism, gives_the_same_trace_for_the_same_seed) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     const std::string first = trace_of(seed);

@@ -1,4 +1,4 @@
-"""Nodes with identical settings bootstrap exactly one cluster (docs/membership.md)."""
+"""Nodes with identical settings bootstrap exactly one cluster (docs/internals/membership.md)."""
 
 import shutil
 import time

@@ -11,7 +11,7 @@ Scene with_two_other_voters() {
   return keeper;
 }
 
-// These values are documented in docs/safety.md.
+// These values are documented in docs/internals/safety.md.
 TEST(KeeperCore, timeouts_match_the_documentation) {
   EXPECT_EQ(leader_hang_timeout(1s), 250ms);
   EXPECT_EQ(leader_hang_timeout(50ms), 25ms);
