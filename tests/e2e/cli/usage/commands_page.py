@@ -40,7 +40,8 @@ def code(text):
 
 def prose(text):
     """Marks the options, variables, endpoints and sample values in a sentence as code."""
-    literal = r"--[a-z][a-z-]+|DUCK_[A-Z_]+|/[a-z]+(?:/\w+)*|(?:[a-z]+:|[\d./]+@)[\w/=,]*\w"
+    literal = (r"--[a-z][a-z-]+|DUCK_[A-Z_]+|/[a-z]+(?:[/.]\w+)*|"
+               r"(?:[a-z]+:|[\d./]+@)[\w/=,]*\w")
     return re.sub(rf"`([^`]*)`|(?<![\w`-])({literal})", r"`\1\2`", text)
 
 
