@@ -194,7 +194,7 @@ class Examples(WorkersTest):
         pages = PAGE + "".join((ROOT / it).read_text(encoding="utf-8")
                                for it in ("README.md", "docs/applications.md"))
         blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", pages, re.MULTILINE | re.DOTALL)
-        self.assertEqual(len(blocks), 14)
+        self.assertEqual(len(blocks), 13)
         for block in blocks:
             self.assertIn(block, files)
 
