@@ -318,12 +318,12 @@ class Template(ComposeTest):
         self.assertIn("another replica is down", said)
         self.assertEqual(look_up("a", "ID"), first)
 
-    def test_migration_takes_over_the_files_of_the_old_nodes(self):
+    def test_new_user_takes_over_the_files_of_the_nodes(self):
         before = self.identities()
         self.compose("stop")
         shell("chown -R 65532:65532 secret/secret "
               "$(podman volume inspect -f {{.Mountpoint}} project_data-{a,b,c})", self.folder)
-        shell(self.commands("Migrate from separate containers"), self.folder)
+        shell(self.commands("Change the image's user"), self.folder)
         self.until_complete()
         self.leader()
         self.assertEqual(self.identities(), before)
