@@ -11,6 +11,16 @@ namespace {
 
 using std::chrono::milliseconds;
 
+/// A clause on the outage that probably ended this turn. Empty: there was none. A move after late
+/// crashes is too quick for the last crash to be reported, but the one before it is recent.
+std::string recent_failure_of(const wire::PastTenure* turn, wire::WallTime now) {
+  constexpr std::chrono::minutes age_max{2};
+  if (turn == nullptr || turn->outages.empty()) return {};
+  const wire::Outage& outage = turn->outages.back();
+  if (outage.why.empty() || now - outage.until.value_or(now) > age_max) return {};
+  return ", where it had recently failed: " + outage.why;
+}
+
 }  // namespace
 
 void NameHistory::load(std::vector<wire::ServiceHistory> kept) {
@@ -219,7 +229,9 @@ void NameHistory::infer_turn_end(const wire::ServiceStatus& service, const wire:
 
 void NameHistory::end_turn(const std::string& name, NameState& last, wire::WallTime now) {
   count_change(name, last);
-  last.end_cause = {"ended", "the service stopped on " + last.machine};
+  wire::PastTenure* const turn = find_turn(name, last);
+  last.end_cause = {"ended",
+                    "the service stopped on " + last.machine + recent_failure_of(turn, now)};
   if (last.is_link_down)
     last.end_cause.second = "the network interface for its virtual IP was down on " + last.machine;
   if (last.is_silent) last.end_cause = {"silent", last.machine + " stopped responding"};
@@ -231,7 +243,7 @@ void NameHistory::end_turn(const std::string& name, NameState& last, wire::WallT
   last.ended_at = ended_at;
   last.is_estimate = false;
   changed_names_.insert(name);
-  if (wire::PastTenure* const turn = find_turn(name, last)) {
+  if (turn != nullptr) {
     turn->until = ended_at;
     turn->mark_estimate("until", false);
     turn->lasted_ms = ms_of(ended_at - turn->from);

@@ -154,5 +154,33 @@ TEST_P(LateCrashes, do_not_delay_the_return_if_the_spare_fails) {
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutStore, LateCrashes, ::testing::Bool());
 
+struct LateCrashHistory : LateCrashes {
+  std::string last_turn() {
+    service->cluster.run_for(5s);
+    return get("/names/web/history?limit=1").body;
+  }
+};
+
+TEST_P(LateCrashHistory, gives_the_machine_and_the_exit_as_the_cause_of_the_move) {
+  begin(2);
+  until_starts(4);
+  EXPECT_THAT(
+      last_turn(),
+      HasSubstr(":4001, where it had recently failed: its command failed with exit code 1"));
+}
+
+TEST_P(LateCrashHistory, does_not_blame_an_old_crash_for_a_move) {
+  crashing.clear();
+  begin(2);
+  service->cluster.run_for(130s);
+  service->runners.front()->keeper->take_signal(SIGTERM);
+  until_starts(2);
+  const std::string turn = last_turn();
+  EXPECT_THAT(turn, HasSubstr("the service stopped on"));
+  EXPECT_THAT(turn, Not(HasSubstr("recently failed")));
+}
+
+INSTANTIATE_TEST_SUITE_P(WithNodes, LateCrashHistory, ::testing::Values(false));
+
 }  // namespace
 }  // namespace duckduckgoose::runner::testing
