@@ -15,6 +15,7 @@ from tests.support.runner_fixture import Runner
 # Long enough that a test of an immediate takeover cannot pass by waiting for the lease to expire.
 LEASE = 60
 SHORT = 5
+HANDOVER_TIMEOUT = 15  # The default of `handover --timeout`.
 
 
 class ElectorTest(RunTest):
@@ -113,6 +114,20 @@ class ElectorTest(RunTest):
         self.assert_refused(harness.call(*handover, "--timeout", "3s"), harness.TRY_AGAIN,
                             "did not finish")
         self.assertIn("asks=any", self.store.record)
+
+    def test_handover_does_not_count_the_wait_for_a_renewal_against_its_timeout(self):
+        renewal = "holder=slow.1,token=7,wait_ms=600000,nonce={:016x}".format
+        self.store.record, reads = renewal(1), []
+        self.store.take_time = lambda: reads.append(time.monotonic())
+        handover = self.node(Runner).start_as(
+            [harness.PROGRAM, "handover", "--elector", self.store.elector, "--name", "mail"])
+        harness.until("`handover` has been reading the record for longer than its timeout",
+                      lambda: reads and reads[-1] > reads[0] + HANDOVER_TIMEOUT)
+        self.store.record = renewal(2)
+        harness.until("`handover` has made its request or given up",
+                      lambda: "asks=any" in self.store.record or not handover.runs())
+        self.store.record = fake_store.held_record("spare", 8)
+        self.assert_ends(handover, 0, "mail is on spare")
 
     def test_keeper_releases_a_dead_runners_lease_once_the_store_is_back(self):
         first, _, _ = self.two(2 * LEASE)
