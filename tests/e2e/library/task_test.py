@@ -178,6 +178,15 @@ class Waits(LeadTest):
         self.lead(print, 1000, where="memory")
         self.assertEqual(self.until_logged("waiting").levelname, "INFO")
 
+    def test_line_is_attributed_to_its_origin_and_not_to_a_logging_helper(self):
+        self.fake.hello |= {"delays": False}  # The wait warns about this through Election._warn().
+        self.lead(lambda _: None, 1000, takeover_delay=20)
+        self.until_logged("waiting")
+        self.fake.give(7)
+        self.until_logged("started with token 7")
+        self.until_logged("takeover")
+        self.assertEqual({it.funcName for it in list(self.log.buffer)} & {"_log", "_warn"}, set())
+
     def test_silenced_logger_also_silences_the_routine_lines(self):
         for silence in {"disabled": True}, {"filters": [lambda _: False]}:
             with self.subTest(silence), mock.patch.multiple(duckduckgoose._logger(), **silence):
