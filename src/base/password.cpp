@@ -15,7 +15,7 @@ std::size_t start_in_url(std::string_view text) {
 }
 
 /// Matches "app:secret@tcp(db)" and "app/secret@db", but not a path such as "/etc/app@1" or a
-/// virtual IP such as "fd00::7/64@eth0".
+/// virtual IP such as "fd00::7/64@eth0", even an invalid one such as "web/24@eth0".
 std::size_t start_after_user(std::string_view text) {
   const std::size_t host = text.rfind('@');
   if (host == nowhere) return nowhere;
@@ -27,6 +27,10 @@ std::size_t start_after_user(std::string_view text) {
   const bool is_path_or_v4 = login.find_first_of("0123456789./") == 0;
   const std::size_t mark = login.find_first_of(is_path_or_v4 ? ":" : ":/");
   if (mark == nowhere) return nowhere;
+  const std::string_view rest = login.substr(mark + 1);
+  const bool is_prefix_length =
+      login[mark] == '/' && rest.size() <= 3 && rest.find_first_not_of("0123456789") == nowhere;
+  if (is_prefix_length) return nowhere;
   return login.substr(mark).starts_with("://") ? start_in_url(text) : mark + 1;
 }
 

@@ -81,7 +81,8 @@ TEST(Quoted, omits_the_password_of_a_connection_string) {
 }
 
 TEST(Quoted, does_not_mistake_a_virtual_ip_or_a_path_for_a_connection_string) {
-  for (const std::string it : {"10.0.0.7/24@eth0", "fd00::7/64@eth0", "/etc/app@1.conf"}) {
+  for (const std::string it :
+       {"10.0.0.7/24@eth0", "fd00::7/64@eth0", "web/24@eth0", "/etc/app@1.conf"}) {
     EXPECT_EQ(wire::quoted(it), '"' + it + '"');
   }
 }
