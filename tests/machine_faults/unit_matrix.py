@@ -182,6 +182,9 @@ class Trial:
         for machine in self.machines:
             machine.run(f"sed -i /^Upholds=/d /usr/lib/systemd/system/{self.name}-neighbour.service"
                         "; systemctl daemon-reload")
+        # A queued start survives the reload, and would fail the unit again after `reset-failed`.
+        self.until("the other unit's last start on machine a has finished",
+                   lambda: not self.a.run(f"systemctl show -P Job {self.name}").strip())
 
     def rejoin(self):
         self.check_overlaps()
