@@ -3,6 +3,7 @@
 
 #include "cluster/cluster_chaos.hpp"
 #include "fake/http.hpp"
+#include "net/dialer.hpp"
 #include "wire/ids.hpp"
 #include "wire/status.hpp"
 
@@ -79,6 +80,7 @@ void ClusterChaos::take(ClusterAction action) {
       programs_.lose(place);
       return cluster_.restore(place);
     case ClusterAction::move:
+      old_address_until_ = cluster_.world.now() + net::DialOptions{}.connect_timeout;
       return cluster_.move(place);
     case ClusterAction::isolate:
     case ClusterAction::cut_one_way:

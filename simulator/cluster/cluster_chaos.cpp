@@ -345,7 +345,9 @@ void ClusterChaos::expect_goose() {
   const bool may_stand_aside = plan_.bad_programs + plan_.late_keepers > 0;
   if ((plan_.has_programs && may_stand_aside) || is_lost_ || !was_led_) return;
   const int promises = had_slow_answers_ ? promises_if_answers_are_slow : promises_to_elect;
-  const Duration limit = reunion_time + stopping_time + promises * longest_promise_;
+  // A dial looks up its host name only once, so it does not notice that the machine has moved.
+  const Duration stale_time = std::max(old_address_until_ - cluster_.world.now(), Duration{0});
+  const Duration limit = stale_time + reunion_time + stopping_time + promises * longest_promise_;
   const auto is_there = [this] {
     start_all();
     return is_over() || cluster_.goose().has_value();

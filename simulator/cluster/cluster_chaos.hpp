@@ -126,6 +126,7 @@ class ClusterChaos {
   bool had_slow_answers_ = false;
   std::vector<NodeId> removed_;  ///< The nodes that an operator has asked to remove.
   Instant settled_;              ///< When all nodes were following one goose again.
+  Instant old_address_until_;    ///< Until then, a dial might still use a machine's old address.
   Duration longest_promise_{0};  ///< The longest promise that an operator has set.
   Duration shortest_promise_{0};
   std::uint64_t faults_ = 0;

@@ -38,6 +38,8 @@ add_sim_test(stores_dead_command quick 60 stores --only 4164005790)
 add_sim_test(stores_restored_token quick 60 stores --only 4164049752)
 # In this seed, the drill for jobs takes a service away from the only voter.
 add_sim_test(jobs_single_voter quick 600 nodes --jobs --only 349)
+# In this seed, all three machines move while their nodes are dialling the old addresses.
+add_sim_test(nodes_all_moved quick 60 nodes --only 936990445)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
