@@ -170,7 +170,12 @@ void NameChecker::see(const fake::Program& program) {
   if (is_up) std::erase_if(commands, is_here);  // the hook failed and is being retried
   const Token token = token_of(program);
   on_line_(what + " starts with token " + std::to_string(token.value));
-  if (!std::ranges::all_of(commands | std::views::values, &Command::is_excused)) {
+  // While neither a runner nor its keeper can run, nothing can kill the command.
+  const auto may_overlap = [&](const Command& it) {
+    return it.is_excused ||
+           (it.machine != program.machine && runners_.at({it.machine, name})->is_stalled());
+  };
+  if (!std::ranges::all_of(commands | std::views::values, may_overlap)) {
     checker_.violate(
         "one holder",
         what + " starts, and it still runs on " + name_of_place(commands.begin()->second.machine),

@@ -43,6 +43,7 @@ class SimKeeper final : public keeper::Host {
   void take_signal(int number);
 
   [[nodiscard]] fake::ProcessId process() const { return process_; }
+  [[nodiscard]] bool is_waiting_for_cpu() const { return is_woken_ && !world_.is_frozen(process_); }
   [[nodiscard]] const os::SharedLiveness& shared() const { return shared_; }
   /// The node's descriptor for its channel to the keeper, which is a key in World::lines.
   [[nodiscard]] int line() const { return static_cast<int>(process_); }

@@ -16,6 +16,10 @@ SimProcess::SimProcess(fake::World& world, fake::MachineIndex its_machine,
 
 fake::ProcessId SimProcess::process() const { return loop->impl().process; }
 
+bool SimProcess::is_stalled() const {
+  return keeper && keeper->is_waiting_for_cpu() && (!loop || world_.is_frozen(process()));
+}
+
 bool SimProcess::start() {
   if (loop || keeper || mail_loop_) return false;
   ended.reset();

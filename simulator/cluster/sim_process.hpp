@@ -40,6 +40,8 @@ class SimProcess {
   void finish_step();
 
   [[nodiscard]] bool lives() const { return loop && !ended; }
+  /// True if the process is dead or frozen while its keeper is waiting for a CPU.
+  [[nodiscard]] bool is_stalled() const;
   /// The process's id. Valid only while it is alive.
   [[nodiscard]] fake::ProcessId process() const;
 

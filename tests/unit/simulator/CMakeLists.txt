@@ -40,6 +40,8 @@ add_sim_test(stores_restored_token quick 60 stores --only 4164049752)
 add_sim_test(jobs_single_voter quick 600 nodes --jobs --only 349)
 # In this seed, all three machines move while their nodes are dialling the old addresses.
 add_sim_test(nodes_all_moved quick 60 nodes --only 936990445)
+# In this seed, a lease expires while its runner is dead and the keeper is waiting for a CPU.
+add_sim_test(names_stalled_keeper quick 60 nodes --names --only 208227110)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
