@@ -74,7 +74,7 @@ void ClusterChaos::take(ClusterAction action) {
     case ClusterAction::back_up:
       return cluster_.back_up(place);
     case ClusterAction::restore:
-      if (!may_lose_disk(place) || !cluster_[place].backup) return;
+      if (!may_lose_disk(place) || !cluster_[place].backup || could_vote_twice(place)) return;
       restored_.insert(place);
       if (jobs_) jobs_->excuse_repeats();
       programs_.lose(place);
@@ -179,6 +179,20 @@ bool ClusterChaos::may_lose_disk(std::size_t place) {
   std::vector<std::size_t> others = voters();
   std::erase_if(others, [&](std::size_t it) { return it == place || !cluster_.status(it).goose; });
   return status.tolerates.value_or(0) > 0 && others.size() > status.voters.value_or(0) / 2;
+}
+
+/// True if a restored node could help to elect a second goose in the current term, because too few
+/// of the other voters know of that term. Both geese would have the same token
+/// (docs/internals/safety.md).
+bool ClusterChaos::could_vote_twice(std::size_t place) {
+  const auto goose = cluster_.goose();
+  if (!goose) return false;
+  const wire::Status status = cluster_.status(*goose);
+  std::vector<std::size_t> others = voters();
+  std::erase_if(others, [&](std::size_t it) {
+    return it == place || cluster_.status(it).token != status.token;
+  });
+  return others.size() <= status.voters.value_or(0) / 2;
 }
 
 /// Queries a random node from a random machine.

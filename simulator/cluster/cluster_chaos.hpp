@@ -82,6 +82,7 @@ class ClusterChaos {
   void isolate(std::size_t place);
   void freeze(std::size_t place, ClusterAction action);
   [[nodiscard]] bool may_lose_disk(std::size_t place);
+  [[nodiscard]] bool could_vote_twice(std::size_t place);
   [[nodiscard]] bool is_before_first_election();
   [[nodiscard]] std::size_t any_place() { return prng_.below(cluster_.ducks().size()); }
   [[nodiscard]] std::size_t goose_or_any();

@@ -42,6 +42,8 @@ add_sim_test(jobs_single_voter quick 600 nodes --jobs --only 349)
 add_sim_test(nodes_all_moved quick 60 nodes --only 936990445)
 # In this seed, a lease expires while its runner is dead and the keeper is waiting for a CPU.
 add_sim_test(names_stalled_keeper quick 60 nodes --names --only 208227110)
+# This seed tries to restore a voter from a backup that lacks its vote in the current term.
+add_sim_test(nodes_restored_vote quick 60 nodes --only 936991636)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
