@@ -248,7 +248,10 @@ void ClusterChaos::wipe_voters() {
   for (std::size_t place = 0; place < plan_.founders; ++place) {
     if (place != last) cluster_.wipe(place);
   }
-  if (prng_.below(2) == 0) {
+  // A founder that knows of no election would bootstrap the next cluster with the others. The wipes
+  // below could then destroy a majority of that cluster.
+  const bool keeps_cluster = cluster_.status(last).term.value_or(Term{}) > Term{};
+  if (prng_.below(2) == 0 && keeps_cluster) {
     start_all();
     cluster_.run_for(prng_.up_to(10 * plan_.promise));
   }

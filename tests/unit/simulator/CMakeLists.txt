@@ -44,6 +44,8 @@ add_sim_test(nodes_all_moved quick 60 nodes --only 936990445)
 add_sim_test(names_stalled_keeper quick 60 nodes --names --only 208227110)
 # This seed tries to restore a voter from a backup that lacks its vote in the current term.
 add_sim_test(nodes_restored_vote quick 60 nodes --only 936991636)
+# In this seed, all voters lose their disks before the last founder has joined the cluster.
+add_sim_test(nodes_late_founder quick 60 nodes --only 936993408)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
