@@ -196,6 +196,8 @@ void ClusterChaos::found() {
 void ClusterChaos::found_in_vain() {
   fake::FaultProfile& faults = cluster_.world.faults;
   faults.delay_max = std::max(faults.delay_min, prng_.up_to(delay_at_founding));
+  // A candidate may abandon its election after half a promise.
+  if (2 * faults.delay_max > plan_.promise / 2) had_slow_answers_ = true;
   const auto is_member = [this](std::size_t place) {
     return cluster_[place].lives() && cluster_.status(place).cluster_id.has_value();
   };

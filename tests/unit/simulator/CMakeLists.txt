@@ -46,6 +46,8 @@ add_sim_test(names_stalled_keeper quick 60 nodes --names --only 208227110)
 add_sim_test(nodes_restored_vote quick 60 nodes --only 936991636)
 # In this seed, all voters lose their disks before the last founder has joined the cluster.
 add_sim_test(nodes_late_founder quick 60 nodes --only 936993408)
+# In this seed, a slow first election lengthens the promise that a restarted voter has to wait out.
+add_sim_test(nodes_slow_first_election quick 60 nodes --only 936994489)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
