@@ -156,7 +156,10 @@ void ClusterChaos::hear_line(std::size_t place, std::string_view line) {
     if (!restored_.contains(place))
       checker_.violate("nothing forgotten", text, cluster_.world.now());
   }
-  if (is_about(" event=new_id ")) refused_.erase(place);
+  if (is_about(" event=new_id ")) {
+    refused_.erase(place);
+    address_at_new_id_[place] = cluster_[place].node->address();
+  }
   // Neither a preference nor a better voter set justifies a change of goose.
   if (is_about(" event=gives_way ") && (!plan_.has_programs || can_work(place))) {
     checker_.violate("no needless goose", text, cluster_.world.now());
@@ -416,6 +419,19 @@ std::string ClusterChaos::wrong_address() {
   return {};
 }
 
+/// A node might never give up another machine's name that it had when it took a new ID. An operator
+/// then restarts it with --advertise (docs/limitations.md).
+void ClusterChaos::correct_kept_names() {
+  for (const auto& [place, address] : address_at_new_id_) {
+    SimCluster::Duck& duck = cluster_[place];
+    const std::string own = name_of_place(place) + ":4001";
+    const bool is_foreign = address != own && std::ranges::count(duck.settings.join, address) > 0;
+    if (!is_foreign || !duck.lives() || duck.node->address() != address) continue;
+    duck.settings.advertise = own;
+    cluster_.kill(place);
+  }
+}
+
 /// Checks that the goose does not change and the logs are quiet. This can take several tries,
 /// because TCP can retransmit half a minute after the faults, and throttled log lines are delayed.
 void ClusterChaos::expect_peace() {
@@ -449,7 +465,11 @@ void ClusterChaos::expect_peace() {
   if (!missing.empty()) checker_.violate("a machine for each name", missing, now);
   if (was_complete && is_complete()) expect_spread();
   if (!cluster_.run_until([this] { return wrong_address().empty(); }, own_name_time)) {
-    checker_.violate("addresses", wrong_address(), cluster_.world.now());
+    correct_kept_names();
+    const std::string wrong = wrong_address();
+    if (!wrong.empty()) checker_.violate("addresses", wrong, cluster_.world.now());
+    if (!settles_until(cluster_.world.now() + finding_time + promises_to_settle * longest_promise_))
+      checker_.violate("addresses", who_is_not_settled(), cluster_.world.now());
   }
   if (const auto goose = cluster_.goose())
     changes_.look(cluster_.status(*goose), all_statuses(), now);
