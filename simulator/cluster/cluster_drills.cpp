@@ -32,7 +32,8 @@ constexpr Duration names_kept_max = seconds{30};
 /// The time allowed for a node that came back without its data to become ready, provided that it
 /// knows its own name and can find the other founders. If it cannot find them, it has to wait for
 /// the name server. If it does not know its name, the goose can replace the old node only after
-/// `replace_after`.
+/// `replace_after`. The same wait applies if an earlier new node was promoted before its
+/// predecessor was removed.
 constexpr Duration ready_time = seconds{10};
 constexpr Duration ready_time_without_names = seconds{60};
 constexpr Duration leaving_time = seconds{10};
@@ -271,6 +272,8 @@ void ClusterChaos::roll() {
 void ClusterChaos::replace(std::size_t place, bool leaves) {
   cluster_.tell("replace " + name_of_place(place));
   const bool knew_its_name = cluster_.status(place).address == name_of_place(place) + ":4001";
+  const auto goose = cluster_.goose();
+  const bool has_old_voter = goose && cluster_.status(*goose).voters != voters().size();
   if (leaves) static_cast<void>(answer_of(place, net::Method::post, "/leave"));
   cluster_.stop(place);
   static_cast<void>(cluster_.run_until([&] { return !cluster_[place].lives(); }, leaving_time));
@@ -289,7 +292,7 @@ void ClusterChaos::replace(std::size_t place, bool leaves) {
     const fake::NameRecord& name = cluster_.world.names[name_of_place(other)];
     finds_others = finds_others && (other == place || name.kept_until <= cluster_.world.now());
   }
-  const bool is_quick = is_known_at_home && finds_others && knew_its_name;
+  const bool is_quick = is_known_at_home && finds_others && knew_its_name && !has_old_voter;
   const Duration limit = is_quick ? ready_time : ready_time_without_names;
   if (cluster_.run_until(is_ready, limit)) return;
   checker_.violate("ready nodes",
