@@ -122,6 +122,7 @@ void ClusterChaos::see(const fake::Program& program) {
   const SimProgram it = program_of(program.what.argv);
   cluster_.tell(name_of_place(place) + " " + to_text(it) +
                 (program.exit_code ? " ends: " + std::to_string(*program.exit_code) : " starts"));
+  if (it == SimProgram::on_duck && program.exit_code == 0) cluster_[place].core->cleaned_up();
   if (program.exit_code)
     return programs_.ended(place, it, *program.exit_code, cluster_.world.now());
   const auto cluster = cluster_[place].lives() ? cluster_.status(place).cluster_id : std::nullopt;

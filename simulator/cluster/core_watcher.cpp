@@ -33,9 +33,11 @@ void CoreWatcher::ask(const Raft& core, const Event& event) {
     checker_->asked(place_, drain->ticket, false, now());
   } else if (std::holds_alternative<WorkBegan>(event)) {
     checker_->works(place_, true);
+    is_clean_ = false;
   } else if (const auto* const ended = std::get_if<WorkEnded>(&event)) {
     checker_->works(place_, false);
-    if (!ended->ok) checker_->ended_badly(place_, core.record().config.promise, now());
+    if (!ended->ok && !is_clean_)
+      checker_->ended_badly(place_, core.record().config.promise, now());
   }
 }
 

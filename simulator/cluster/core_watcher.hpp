@@ -40,6 +40,9 @@ class CoreWatcher final : public node::StepWatcher {
   void died();
   /// The node's keeper is reporting its death to the voters.
   void proven_dead();
+  /// The on-duck hook has succeeded. If the keeper is late to report that, the node runs the hook
+  /// again. The keeper cannot know the second result, and need not wait if it is a failure.
+  void cleaned_up() { is_clean_ = true; }
   void disk_lost();
 
  private:
@@ -56,6 +59,7 @@ class CoreWatcher final : public node::StepWatcher {
   Incarnation who_{};
   Checker* checker_ = nullptr;  ///< The checker for this node's most recent cluster.
   bool lives_ = false;          ///< `checker_` knows this incarnation.
+  bool is_clean_ = false;       ///< The on-duck hook has succeeded since the work began.
 };
 
 }  // namespace duckduckgoose::sim

@@ -52,6 +52,8 @@ add_sim_test(nodes_slow_first_election quick 60 nodes --only 936994489)
 add_sim_test(nodes_kept_name quick 60 nodes --only 936996731)
 # In this seed, a rolling update promotes a new node while its predecessor is still a voter.
 add_sim_test(nodes_early_promotion quick 60 nodes --only 937025315)
+# In this seed, the keeper's on-duck hook succeeds, and the node's needless second attempt fails.
+add_sim_test(nodes_repeated_hook quick 60 nodes --only 937034738)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
