@@ -1,15 +1,16 @@
 """Checks that the current binary can use the files that earlier releases wrote.
 
-The samples are the data directories of a three-node cluster, a shared secret and certificates.
-README.md explains where they come from.
+The samples are the data directories of a three-node cluster, a lease record, a shared secret and
+certificates. README.md explains where they come from.
 """
 
+import datetime
 import json
 import pathlib
 import re
 import shutil
 
-from tests.support import ROOT, harness, secret_fixture
+from tests.support import ROOT, fake_store, harness, secret_fixture
 
 SAMPLES = ROOT / "tests/released"
 
@@ -39,12 +40,32 @@ def at(value, path):
     return value
 
 
+def stored(folder, name):
+    """Parses a JSON file in a data directory. Returns {} if there is no such file."""
+    file = folder / name
+    return json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
+
+
+def facts_in(history):
+    """Flattens the services' part of a history into (list, service, time or token, key, value)."""
+    entries = [("names", service["name"], it["token"], it)
+               for service in history.get("names", []) for it in service["tenures"]]
+    entries += [("disabled", it["name"], it["from"], it) for it in history.get("disabled", [])]
+    entries += [("lapses", it["name"], it["token"], it) for it in history.get("lapses", [])]
+    return {(*entry, key, json.dumps(item)) for *entry, it in entries for key, value in it.items()
+            for item in (value if isinstance(value, list) else [value])}
+
+
 class Data(harness.ClusterTest):
-    def nodes_of(self, release):
+    def nodes_of(self, data):
         nodes = []
-        for folder in sorted((release / "data").iterdir()):
+        for folder in sorted(data.iterdir()):
             nodes.append(self.node())
             shutil.copytree(folder, nodes[-1].data)
+            if jobs := stored(folder, "jobs"):  # Otherwise the records would have expired by now.
+                now = datetime.datetime.now(datetime.timezone.utc)
+                jobs["saved"] = now.strftime("%Y-%m-%dT%H:%M:%S.000Z")
+                (nodes[-1].data / "jobs").write_text(json.dumps(jobs), encoding="utf-8")
         return nodes
 
     def record_of(self, node):
@@ -62,11 +83,10 @@ class Data(harness.ClusterTest):
         self.assertEqual(len(members), 3)
         return record
 
-    def go_on(self, release):
-        nodes = self.nodes_of(release)
+    def go_on(self, data):
+        nodes = self.nodes_of(data)
         records = [self.read_whole(node) for node in nodes]
-        history = [json.loads((node.data / "history").read_text(encoding="utf-8"))["tenures"]
-                   if (node.data / "history").exists() else [] for node in nodes]
+        history = [stored(node.data, "history").get("tenures", []) for node in nodes]
         for node, record in zip(nodes, records):
             node.start(DUCK_JOIN=",".join(it.address for it in nodes),
                        DUCK_CLUSTER=record["cluster"]["name"])
@@ -83,16 +103,72 @@ class Data(harness.ClusterTest):
             for tenure in tenures:
                 it = present[tenure["token"]]
                 self.assertEqual(it, it | {key: value for key, value in tenure.items()
-                                           if key != "because"})
+                                           if key not in ("because", "about")})
+                # The end of the last tenure can be added as another estimate.
+                self.assertLessEqual(set(tenure.get("about", [])), set(it.get("about", [])))
             config = self.record_of(node)["config"]
             for key in "token_base", "promise_us", "limits", "removed":
                 self.assertEqual(config[key], record["config"][key])
+        samples = sorted(data.iterdir())
+        self.check_disabled_services(nodes[0], samples[0])
+        self.check_cordons(nodes, samples)
+        self.check_jobs(nodes[0], samples[0])
+        for node, sample in zip(nodes, samples):
+            node.stop()  # The node rewrites its history when it stops.
+            lost = facts_in(stored(sample, "history")) - facts_in(stored(node.data, "history"))
+            self.assertEqual(lost, set(), "expected the services' history to be kept")
+
+    def check_disabled_services(self, node, sample):
+        def lines_in(folder):
+            return re.findall("(?m)^config.disabled .*", (folder / "record").read_text("utf-8"))
+        self.assertEqual(lines_in(node.data), lines_in(sample))
+        for line in lines_in(sample):
+            name, because = re.search('name="(.*?)".* because="(.*)"', line).groups()
+            harness.until(f"{name} is listed as disabled", lambda it=(name, because): it in [
+                (service["name"], service["disabled"]["because"])
+                for service in self.ask(node, "/names")["names"]])
+
+    def check_cordons(self, nodes, samples):
+        members = self.ask(nodes[0], "/members")["members"]
+        self.assertEqual({it["id"] for it in members if it.get("cordoned")},
+                         {node.status()["id"] for node, sample in zip(nodes, samples)
+                          if (sample / "cordoned").exists()})
+
+    def check_jobs(self, node, sample):
+        """Runs another job, which makes the node write all records again."""
+        if not stored(sample, "jobs"):
+            return
+        code, out, err = harness.call("only", "--job", "another", "--every", "1d", "--node",
+                                      node.address, "--", "true")
+        self.assertEqual(code, 0, out + err)
+
+        def records_in(folder):
+            return {it["name"]: it for it in stored(folder, "jobs")["table"]["jobs"]}
+        harness.until("the node saves the new job", lambda: "another" in records_in(node.data))
+        shown = {it["name"]: it for it in self.ask(node, "/jobs")["jobs"]}
+        present = records_in(node.data)
+        for name, record in records_in(sample).items():
+            self.assertEqual(present[name], present[name] | record)
+            self.assertEqual(shown[name]["state"], "failed" if record["exit_code"] else "succeeded")
+
+
+class Lease(harness.ClusterTest):
+    def check(self, sample):
+        record = sample.read_text(encoding="ascii")
+        store = fake_store.in_a_file(self.folder)
+        pathlib.Path(self.folder, "store.sh.record").write_text(record, encoding="ascii")
+        name = f"stored-{harness.free_port()}"
+        self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{name}", ignore_errors=True)
+        code, out, err = harness.call("run", "--once", "--name", name, "--elector", store, "--",
+                                      "printenv", "DUCK_TOKEN")
+        self.assertEqual(code, 0, err)
+        self.assertGreater(int(out), int(re.search(r"token=(\d+)", record)[1]))
 
 
 class Secret(secret_fixture.SecretTest):
-    def check(self, release):
+    def check(self, sample):
         for name in "secret", "operator.pem", "node.pem":
-            shutil.copyfile(release / name, pathlib.Path(self.folder, name))
+            shutil.copyfile(sample.with_name(name), pathlib.Path(self.folder, name))
         self.secret.chmod(0o600)
         goose = self.first(DUCK_SECRET_FILE=self.secret)
         operator, node = (self.caller(goose.port, pathlib.Path(self.folder, f"{role}.pem"))
@@ -101,14 +177,15 @@ class Secret(secret_fixture.SecretTest):
         self.assertEqual((operator.link(), node.link()), (403, 101))
 
 
-def add(case, check, releases):
-    for release in releases:
-        setattr(case, f"test_that_of_{release.parent.name}",
-                lambda self, folder=release.parent: check(self, folder))
+def add(case, check, pattern):
+    for sample in SAMPLES.glob(pattern):
+        setattr(case, f"test_{sample.name}_of_{sample.parent.name}",
+                lambda self, it=sample: check(self, it))
 
 
-add(Data, Data.go_on, SAMPLES.glob("*/data"))
-add(Secret, Secret.check, SAMPLES.glob("*/secret"))
+add(Data, Data.go_on, "*/data*")
+add(Lease, Lease.check, "*/lease")
+add(Secret, Secret.check, "*/secret")
 
 if __name__ == "__main__":
     harness.main()
