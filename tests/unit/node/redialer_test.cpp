@@ -99,6 +99,25 @@ TEST_F(OneRoute, keeps_backing_off_after_rejections_from_a_target_with_an_unknow
   EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::backoff_min / 2);
 }
 
+// The targets are updated a few milliseconds after a link has closed. Until then, the IP address of
+// a voter that has just rejected this node is neither connected nor a target.
+TEST_F(OneRoute, keeps_backing_off_while_the_address_of_a_rejecting_voter_is_briefly_no_target) {
+  const DialTarget place{target.address, std::nullopt, true};
+  const DialPolicy policy{.is_urgent = true};
+  target.address = "localhost:1";
+  routes.stop();
+  reach(policy, {place});
+  const Instant began = net::Loop::now();
+  for (int i = 0; i < 4; ++i) {
+    routes.on_bound(place, NodeId{2});
+    routes.set({target}, [](NodeId) { return true; }, policy);
+    routes.on_link_down(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
+    routes.set({target}, [](NodeId) { return false; }, policy);
+    reach(policy, {place});
+  }
+  EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::backoff_min / 2);
+}
+
 // A voter is dialled both by its host name and at the IP address where it was last seen. Redialling
 // both addresses would double the load on a voter that rejects this node.
 TEST_F(OneRoute, redials_a_rejecting_voter_by_ip_address_only_if_its_host_name_fails) {
