@@ -361,6 +361,8 @@ void Keeper::step(const Event& event) {
   if (effects.drop_addresses) static_cast<void>(vip_holder_->release());  // maintain() tries again
   if (effects.kill_work) set_cleanup(Cleanup::killing);
   if (effects.kill_standby) workload_processes_->kill_standby();
+  // kill_leftovers() confirms the kill, but might not run before the next wake-up.
+  if (effects.kill_work) static_cast<void>(workload_processes_->kill_all(node_));
   // If this process and its node are both stopped, nothing kills the command before the lease
   // expires. With --contain pidns the command dies with this process, so we have the kernel kill
   // this process just before expiry. The drawback is that this can also kill a keeper that is

@@ -65,6 +65,7 @@ class Scene final : public Host {
     world_.call(node_, [&] { world_.spend(time); });
   }
   [[nodiscard]] bool has_ended() const { return keeper_->has_ended(); }
+  void stall_for(Duration time) { world_.run_until(now() + time); }
   void take_turn_at(Instant at) {
     world_.run_until(at);
     run_once();
@@ -197,6 +198,20 @@ TEST(Keeper, never_kills_a_process_that_reuses_the_pid_of_an_exited_command) {
   EXPECT_EQ(scene.programs.back(), "on-goose ends");
   EXPECT_TRUE(scene.all_programs().is_of_others(id))
       << "expected the unrelated process that reused the command's PID not to be killed";
+}
+
+TEST(Keeper, sends_sigkill_in_the_turn_in_which_its_timer_expires) {
+  Scene scene{{"command"}};
+  scene.let_hooks({}, std::nullopt);  // The command ignores SIGTERM.
+  const Instant limit = scene.now() + 10ms;
+  scene.hear({keeper::Beat{.promise = 1s, .lease_end = scene.now() + 900ms}, keeper::BeginWork{},
+              keeper::StartProgram{ProgramKind::command}});
+  scene.hear({keeper::StopWork{{limit}, ""}});
+  scene.take_turn_at(limit - 1ms);
+  EXPECT_THAT(scene.programs, ElementsAre("command starts"));
+  scene.take_turn_at(limit);
+  scene.stall_for(100ms);
+  EXPECT_THAT(scene.programs, ElementsAre("command starts", "command ends"));
 }
 
 TEST(Keeper, does_not_mistake_its_own_stall_for_a_process_that_survives_sigkill) {
