@@ -125,8 +125,8 @@ class Peers {
   /// still accepted.
   void set_targets(std::vector<DialTarget> targets, const DialPolicy& policy);
 
-  /// Pings every connected voter that has been silent for at least `silence`. An observer without a
-  /// goose pings all nodes.
+  /// Pings every connected voter that has been silent for at least `silence`, and every dialled
+  /// node that has not joined yet. An observer without a goose pings all nodes.
   void ping_silent_voters(Duration silence);
   /// When this node last heard from any connected voter. None: no voter is connected.
   [[nodiscard]] std::optional<Instant> last_voter_contact() const;

@@ -41,7 +41,9 @@ class AcceptingOwner final : public ThisNode, public PeersOwner {
     if (fresh) hello.cluster_id.reset();
     return hello;
   }
-  [[nodiscard]] wire::Welcome welcome() const override { return {}; }
+  [[nodiscard]] wire::Welcome welcome() const override {
+    return {.enrolment = wire::Welcome::Enrolment{}};
+  }
   void on_local_address(const std::string& /*local*/) override {}
   [[nodiscard]] bool on_self_dial(const std::string& address) override {
     found.push_back(address);
@@ -345,6 +347,25 @@ TEST_F(OneNode, detects_an_unresponsive_peer_by_pinging_it) {
       << "expected the peer to be unresponsive once a ping is unanswered for half a promise";
   EXPECT_TRUE(until([&] { return peers.find(NodeId{2})->last_heard > linked; }));
   EXPECT_FALSE(peers.find(NodeId{2})->pinged_at);
+}
+
+TEST_F(OneNode, pings_a_founder_that_has_not_joined_yet) {
+  net::Link link;
+  int frames = 0;
+  const auto founder = serve_links(loop, [&](net::Link taken) {
+    link = std::move(taken);
+    link.start([&frames](std::string_view) { ++frames; }, [](net::LinkEnd, std::string_view) {});
+    wire::Hello fresh = hello_of(NodeId{2});
+    fresh.cluster_id.reset();
+    link.send(wire::encode(fresh));
+  });
+  peers.set_targets({{"localhost:" + std::to_string(founder->port()), NodeId{2}}}, {});
+  ASSERT_TRUE(until([&] { return frames == 2; })) << "expected a hello and a welcome";
+  const Instant welcomed = link.last_heard_at();
+  world.run_until(world.now() + 10ms);
+  peers.ping_silent_voters(5ms);
+  world.run_until(world.now() + 10ms);
+  EXPECT_GT(link.last_heard_at(), welcomed);
 }
 
 // An observer that is searching for the goose also dials other observers. If it kept those links,
