@@ -54,6 +54,14 @@ add_sim_test(nodes_kept_name quick 60 nodes --only 936996731)
 add_sim_test(nodes_early_promotion quick 60 nodes --only 937025315)
 # In this seed, the keeper's on-duck hook succeeds, and the node's needless second attempt fails.
 add_sim_test(nodes_repeated_hook quick 60 nodes --only 937034738)
+# In this seed, a watchdog is disarmed at the moment when it would repeat a kill.
+add_sim_test(nodes_disarmed_watchdog quick 60 nodes --only 937042513)
+# This seed tries to freeze a keeper that has yet to kill the command of its dead runner.
+add_sim_test(names_last_keeper quick 60 nodes --names --only 208236806)
+# In this seed, an observer of a lost cluster knows a voter only by an address that has changed.
+add_sim_test(jobs_stranded_observer quick 600 nodes --jobs --only 104117192)
+# In this seed, a founder's machine is wiped while a voter is waiting on a link for it to join.
+add_sim_test(nodes_dead_founder quick 60 nodes --only 945003170)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
