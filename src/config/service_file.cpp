@@ -69,7 +69,7 @@ std::vector<std::pair<int, std::string>> lines_of(std::string_view text) {
   std::vector<std::pair<int, std::string>> lines;
   bool continues = false;
   int number = 0;
-  for (const std::string_view untrimmed : split_lines(text)) {
+  for (const std::string_view untrimmed : split_lines(wire::without_bom(text))) {
     ++number;
     std::string line{trimmed(untrimmed)};
     // A comment can also appear between continued lines, if someone has commented out an option. In
@@ -202,7 +202,7 @@ bool looks_like_setting(const std::string& key) {
 
 StoreConfig store_in_service_file(std::string_view text) {
   StoreConfig store;
-  for (const auto& [number, line] : lines_of(wire::to_utf8(text))) {
+  for (const auto& [number, line] : lines_of(text)) {
     const auto setting = setting_in(line);
     if (!setting) continue;
     if (setting->key == spec_of(Opt::elector).variable) store.location = setting->value;
@@ -219,15 +219,19 @@ std::string cannot_be_read(const std::string& path, int error) {
   return "cannot read " + path + " (" + why + ")";
 }
 
-/// A file whose lines end only in carriage returns must be rejected, because an older generator
-/// would not find and guard its units.
+/// A file whose lines end only in carriage returns must be rejected, because the generator would
+/// not find and guard its units.
 bool has_only_carriage_returns(std::string_view text) {
   text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
   return !text.contains('\n') && trimmed(text).contains('\r');
 }
 
 Expected<ServiceFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
-  if (has_only_carriage_returns(wire::to_utf8(file.text))) {
+  if (wire::encoding_of(file.text) == wire::Encoding::utf16)
+    return refuse(exit_code::configuration, wire::utf16_error(path));
+  if (file.text.contains('\0'))
+    return refuse(exit_code::configuration, "{} is not a text file: it contains a zero byte", path);
+  if (has_only_carriage_returns(file.text)) {
     return refuse(exit_code::configuration,
                   "{} uses carriage returns (CR) as line ends; save it with Unix line ends (LF)",
                   path);
@@ -281,7 +285,7 @@ Environment::Variables effective_settings(const ServiceFile& file) {
 
 std::string value_in_service_file(std::string_view text, std::string_view key) {
   std::string value;
-  for (const auto& [number, line] : lines_of(wire::to_utf8(text))) {
+  for (const auto& [number, line] : lines_of(text)) {
     const auto setting = setting_in(line);
     if (setting && setting->key == key) value = setting->value;
   }
@@ -316,8 +320,12 @@ std::expected<std::vector<std::string>, std::string> parse_units(std::string_vie
 }
 
 std::vector<std::string> units_in_service_file(std::string_view text) {
+  // The runner rejects a file in UTF-16, but its units must stay guarded, or they would start at
+  // boot. Unit names are ASCII, so it is enough to drop the bytes that UTF-8 text never contains.
+  std::string plain{text};
+  std::erase_if(plain, [](char it) { return it == '\0' || it == '\xfe' || it == '\xff'; });
   std::vector<std::string> units;
-  for (const std::string& word : wire::split_list(value_in_service_file(text, "UNIT"))) {
+  for (const std::string& word : wire::split_list(value_in_service_file(plain, "UNIT"))) {
     if (word.starts_with('#') || word.starts_with(';')) break;  // a comment might mention any unit
     std::string unit = unit_of(word);
     if (unit.empty() || std::ranges::find(units, unit) != units.end()) continue;
@@ -345,7 +353,7 @@ Expected<ServiceFile> parse_service_file(std::string_view text, const std::strin
   std::optional<std::string> command;
   bool only_holds = false;
   std::set<std::string> known;
-  for (const auto& [number, line] : lines_of(wire::to_utf8(text))) {
+  for (const auto& [number, line] : lines_of(text)) {
     const std::string place = "line " + std::to_string(number) + " of " + path;
     const auto setting = setting_in(line);
     if (!setting) {
@@ -445,6 +453,8 @@ std::expected<StoreConfig, std::string> read_trusted_store(const std::string& na
                            "; if the service uses an external store, retry with sudo");
   }
   if (!file || file->is_truncated) return StoreConfig{};
+  if (wire::encoding_of(file->text) == wire::Encoding::utf16)
+    return std::unexpected(wire::utf16_error(path));
   StoreConfig store = store_in_service_file(file->text);
   if (!store.location.empty() && !file->is_trusted) {
     return std::unexpected(

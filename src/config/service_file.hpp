@@ -42,7 +42,7 @@ struct ServiceFile {
 };
 
 /// Parses a service file leniently: it accepts spaces around `=`, quotes, `export`, comments,
-/// Windows line endings, and UTF-8 or UTF-16. Errors have exit code 78 and include `path` and the
+/// Windows line endings, and a byte order mark. Errors have exit code 78 and include `path` and the
 /// line number.
 [[nodiscard]] Expected<ServiceFile> parse_service_file(std::string_view text,
                                                        const std::string& path);

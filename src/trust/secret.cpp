@@ -145,8 +145,7 @@ void Secret::derive(std::string_view purpose, std::span<std::uint8_t> into) cons
 
 std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
   std::vector<Secret> all;
-  const std::string file = wire::to_utf8(bytes);
-  std::string_view text = file;
+  std::string_view text = wire::without_bom(bytes);
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const std::string line = wire::normalize(text.substr(0, end));

@@ -9,6 +9,7 @@
 
 #include "os/descriptor.hpp"
 #include "trust/secret.hpp"
+#include "wire/input.hpp"
 
 namespace duckduckgoose::trust {
 namespace {
@@ -96,6 +97,8 @@ std::expected<SecretFile, std::string> read_secret_file(const std::string& path)
   // In Kubernetes root owns the file, so other users can read it only through its group.
   const bool needs_group = !is_owner && geteuid() != 0;
   const mode_t too_much = needs_group ? S_IROTH : S_IRGRP | S_IROTH;
+  if (wire::encoding_of(text) == wire::Encoding::utf16)
+    return std::unexpected("the secret file " + wire::utf16_error(path));
   auto secrets = Secrets::parse(text);
   if (!secrets) return std::unexpected("the secret file " + path + " " + secrets.error());
   return SecretFile{.secrets = std::move(*secrets),

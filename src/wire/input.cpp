@@ -22,29 +22,15 @@ struct Character {
   std::size_t bytes = 1;
 };
 
-/// Decodes the first character of `text`. A byte that does not start a two- or three-byte sequence
-/// is treated as a character by itself, so text in a legacy Windows code page works too.
+/// Decodes the first character of `text` if it has two or three bytes, as every lookalike does.
+/// Otherwise returns a single byte, with the code 0.
 Character first_of(std::string_view text) {
   const auto rest = [&](std::size_t at) { return byte_at(text, at) & 0x3fU; };
   const unsigned first = byte_at(text, 0);
   const std::size_t length = utf8_sequence_length(text);
   if (length == 2) return {(first & 0x1fU) << 6U | rest(1), 2};
   if (length == 3) return {(first & 0x0fU) << 12U | rest(1) << 6U | rest(2), 3};
-  return {first, 1};
-}
-
-/// Appends a UTF-16 code unit as UTF-8. Surrogate pairs produce invalid text, but no valid value
-/// contains them.
-void append(std::string& text, unsigned unit) {
-  const auto add = [&text](unsigned byte) { text += static_cast<char>(byte); };
-  if (unit < 0x80U) return add(unit);
-  if (unit < 0x800U) {
-    add(0xc0U | unit >> 6U);
-  } else {
-    add(0xe0U | unit >> 12U);
-    add(0x80U | (unit >> 6U & 0x3fU));
-  }
-  add(0x80U | (unit & 0x3fU));
+  return {};
 }
 
 struct Lookalike {
@@ -52,15 +38,12 @@ struct Lookalike {
   char32_t last;
   std::string_view typed;  ///< The ASCII equivalent. Empty: the character is invisible.
 };
-/// The entries from 0x80 to 0x9f are Windows-1252 characters. Unicode has no printable characters
-/// in that range.
 constexpr Lookalike lookalikes[] = {  // NOLINT(*-avoid-c-arrays): the compiler counts them
-    {0x91, 0x92, "'"},      {0x93, 0x94, "\""},    {0x96, 0x96, "-"},     {0xa0, 0xa0, " "},
-    {0xab, 0xab, "\""},     {0xad, 0xad, ""},      {0xbb, 0xbb, "\""},    {0x2000, 0x200a, " "},
-    {0x200b, 0x200f, ""},   {0x2010, 0x2013, "-"}, {0x2018, 0x201b, "'"}, {0x201c, 0x201f, "\""},
-    {0x2028, 0x2029, "\n"}, {0x202a, 0x202e, ""},  {0x202f, 0x202f, " "}, {0x205f, 0x205f, " "},
-    {0x2060, 0x2069, ""},   {0x2212, 0x2212, "-"}, {0x3000, 0x3000, " "}, {0x3001, 0x3001, ","},
-    {0xfeff, 0xfeff, ""}};
+    {0xa0, 0xa0, " "},      {0xab, 0xab, "\""},     {0xad, 0xad, ""},      {0xbb, 0xbb, "\""},
+    {0x2000, 0x200a, " "},  {0x200b, 0x200f, ""},   {0x2010, 0x2013, "-"}, {0x2018, 0x201b, "'"},
+    {0x201c, 0x201f, "\""}, {0x2028, 0x2029, "\n"}, {0x202a, 0x202e, ""},  {0x202f, 0x202f, " "},
+    {0x205f, 0x205f, " "},  {0x2060, 0x2069, ""},   {0x2212, 0x2212, "-"}, {0x3000, 0x3000, " "},
+    {0x3001, 0x3001, ","},  {0xfeff, 0xfeff, ""}};
 
 /// The fullwidth forms of ! to ~, which East Asian keyboards produce.
 constexpr char32_t first_wide = 0xff01;
@@ -111,24 +94,19 @@ bool is_in_brackets(std::string_view text) {
 }  // namespace
 
 Encoding encoding_of(std::string_view bytes) {
-  // UTF-8 text never contains a zero byte, whereas every ASCII character in UTF-16 does.
-  if (bytes.contains('\0')) return Encoding::utf16;
+  // Without a byte order mark, one of the two bytes of an ASCII character is zero.
+  const bool is_utf16 = bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff") ||
+                        (bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0'));
+  if (is_utf16) return Encoding::utf16;
   return bytes.starts_with(mark_of_utf8) ? Encoding::utf8_with_bom : Encoding::utf8;
 }
 
-std::string to_utf8(std::string_view bytes) {
-  const Encoding encoding = encoding_of(bytes);
-  if (encoding == Encoding::utf8_with_bom) bytes.remove_prefix(mark_of_utf8.size());
-  if (encoding != Encoding::utf16) return std::string{bytes};
-  const bool has_high_byte_first = bytes.starts_with("\xfe\xff") || bytes.starts_with('\0');
-  if (bytes.starts_with("\xfe\xff") || bytes.starts_with("\xff\xfe")) bytes.remove_prefix(2);
-  std::string text;
-  for (std::size_t at = 0; at + 1 < bytes.size(); at += 2) {
-    const unsigned one = byte_at(bytes, at);
-    const unsigned two = byte_at(bytes, at + 1);
-    append(text, has_high_byte_first ? one << 8U | two : two << 8U | one);
-  }
-  return text;
+std::string_view without_bom(std::string_view bytes) {
+  return bytes.substr(bytes.starts_with(mark_of_utf8) ? mark_of_utf8.size() : 0);
+}
+
+std::string utf16_error(const std::string& path) {
+  return path + " is encoded in UTF-16; convert it with `iconv -f UTF-16 -t UTF-8 -o FILE FILE`";
 }
 
 std::size_t utf8_sequence_length(std::string_view text) {

@@ -18,8 +18,11 @@ enum class Encoding : std::uint8_t {
 };
 [[nodiscard]] Encoding encoding_of(std::string_view bytes);
 
-/// Converts text in any of these encodings to UTF-8 without a byte order mark.
-[[nodiscard]] std::string to_utf8(std::string_view bytes);
+/// UTF-8 text without its byte order mark, if it has one.
+[[nodiscard]] std::string_view without_bom(std::string_view bytes);
+
+/// The error for a file in UTF-16, with the command that converts it.
+[[nodiscard]] std::string utf16_error(const std::string& path);
 
 /// The length of the UTF-8 sequence at the start of `text`. 0: it is invalid (RFC 3629, section 4).
 [[nodiscard]] std::size_t utf8_sequence_length(std::string_view text);

@@ -33,6 +33,22 @@ TEST(ServiceFile, accepts_common_ways_of_writing_the_command) {
   }
 }
 
+TEST(ServiceFile, in_utf16_is_rejected_but_its_units_stay_guarded) {
+  const std::string name = "utf16-" + std::to_string(getpid());
+  const std::string path = testing::TempDir() + name;
+  std::string text = "\xff\xfe";
+  for (const char it : std::string_view{"UNIT=nginx\r\n"}) text += {it, '\0'};
+  std::ofstream{path} << text;
+  const auto file = read_service_file(path);
+  ASSERT_FALSE(file);
+  EXPECT_TRUE(file.error().message.contains("is encoded in UTF-16; convert it with `iconv "));
+  EXPECT_FALSE(read_trusted_store(name, testing::TempDir()));
+  EXPECT_EQ(units_in_service_file(text), std::vector<std::string>{"nginx.service"});
+  std::ofstream{path} << "CMD=rm -r /srv/" << '\0' << "cache";
+  EXPECT_FALSE(read_service_file(path)) << "expected a zero byte not to cut the command short";
+  unlink(path.c_str());
+}
+
 TEST(ServiceFile, keeps_the_quotes_around_command_arguments) {
   EXPECT_EQ(command_in("CMD='my mailer' 'a b'"), "'my mailer' 'a b'");
   EXPECT_EQ(command_in(R"(CMD="mailer \"a b\" \$HOME")"), R"(mailer "a b" $HOME)");

@@ -37,6 +37,14 @@ class SecretFileTest : public testing::Test {
   std::string directory_;
 };
 
+TEST_F(SecretFileTest, in_utf16_is_rejected_with_the_command_that_converts_it) {
+  std::string text = "\xff\xfe";
+  for (const char it : Secret::generate().text()) text += {it, '\0'};
+  const auto read = read_secret_file(put(text));
+  ASSERT_FALSE(read);
+  EXPECT_THAT(read.error(), HasSubstr(path() + " is encoded in UTF-16; convert it with `iconv "));
+}
+
 TEST_F(SecretFileTest, is_created_with_mode_0600_along_with_its_directories) {
   const std::string deep = directory_ + "/etc/duckduckgoose/secret";
   const auto made = make_secret_file(deep);

@@ -88,10 +88,8 @@ TEST(Secrets, are_parsed_even_if_two_share_a_line) {
 
 TEST(Secrets, are_read_from_files_that_were_saved_on_windows) {
   const Secret secret = Secret::generate();
-  std::string utf16 = "\xff\xfe";
-  for (const char c : secret.text() + "\r\n") utf16 += {c, '\0'};
-  for (const std::string& text : {"\xef\xbb\xbf" + secret.text() + "\r\n", utf16,
-                                  "\u201c" + secret.text() + "\u201d\u00a0"}) {
+  for (const std::string& text :
+       {"\xef\xbb\xbf" + secret.text() + "\r\n", "\u201c" + secret.text() + "\u201d\u00a0"}) {
     const auto secrets = Secrets::parse(text);
     ASSERT_TRUE(secrets) << secrets.error();
     EXPECT_EQ(secrets->all(), std::vector{secret});

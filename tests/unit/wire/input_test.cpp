@@ -11,22 +11,16 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-TEST(Files, are_converted_to_utf8_from_windows_encodings) {
-  EXPECT_EQ(to_utf8("a\r\nb"), "a\r\nb");
-  EXPECT_EQ(to_utf8("\xef\xbb\xbf"
-                    "a"),
-            "a");
-  EXPECT_EQ(to_utf8("\xff\xfe"
-                    "a\0\n\0"s),
-            "a\n");
-  EXPECT_EQ(to_utf8("\xfe\xff\0a\0\n"s), "a\n");
-  EXPECT_EQ(to_utf8("a\0b\0"s), "ab");
-  EXPECT_EQ(to_utf8("\0a\0b"s), "ab");
-  EXPECT_EQ(to_utf8("\xff\xfe\xe4\0\x1c\x20"s), "\u00e4\u201c");
-  EXPECT_EQ(to_utf8("\xff\xfe"
-                    "a\0b"s),
-            "a")
-      << "expected the truncated last UTF-16 character to be dropped";
+TEST(Files, lose_only_the_byte_order_mark_of_utf8) {
+  EXPECT_EQ(without_bom("a\r\nb"), "a\r\nb");
+  EXPECT_EQ(without_bom("\ufeffz\ufeff"), "z\ufeff");
+}
+
+TEST(Files, are_recognised_as_utf16_with_or_without_a_byte_order_mark) {
+  for (const std::string& text : {"\xff\xfez\0"s, "\xfe\xff\0z"s, "z\0y\0"s, "\0z\0y"s})
+    EXPECT_EQ(encoding_of(text), Encoding::utf16);
+  for (const std::string& text : {""s, "z"s, "zy\0"s, "\0\0\0\0"s})
+    EXPECT_EQ(encoding_of(text), Encoding::utf8);
 }
 
 TEST(Values, are_stripped_of_quotes_whitespace_and_copy_paste_artifacts) {
@@ -35,14 +29,14 @@ TEST(Values, are_stripped_of_quotes_whitespace_and_copy_paste_artifacts) {
         "\u201ea:1\u201c", "\u2018a:1\u2019", "\u00aba:1\u00bb", "\u00a0a:1\u202f",
         "\ufeff"
         "a:1",
-        "a\u200b:1",
-        "\xa0\x93"
-        "a:1\x94"}) {
+        "a\u200b:1"}) {
     EXPECT_EQ(normalize(typed), "a:1") << typed;
   }
   EXPECT_EQ(normalize("db\u20111\u22122\u20133"), "db-1-2-3");
   EXPECT_EQ(normalize("\uff41\uff1a\uff14\uff10"), "a:40")
       << "expected full-width characters (East Asian keyboards) to be converted to ASCII";
+  EXPECT_EQ(normalize("\U0001f4ab \xa0\x93"), "\U0001f4ab \xa0\x93")
+      << "expected no single byte to be mistaken for a character";
   EXPECT_EQ(normalize("\"\""), "");
   EXPECT_EQ(normalize(""), "");
 }
