@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Selects tests from tests/process_tests.txt. Source this file after lib.sh. scripts/nightly also
-# defines $scale, $day, $earlier and $all_faults for that list, and scripts/release defines $rounds.
+# defines $scale, $day and $all_faults for that list, and scripts/release defines $rounds.
 
 # shellcheck disable=SC2034  # The list uses these variables.
 declare program=build/release/duckduckgoose packages=build/release/package \

@@ -15,7 +15,7 @@ jobs:
       # The tests create namespaces and boot machines, and their orphans must be reaped.
       options: --privileged --init
     steps:
-      # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
+      # The upgrade tests build the previous release from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v6
         with:

@@ -18,7 +18,7 @@ jobs:
       STORAGE_DRIVER: vfs
       RELEASE_ROUNDS: 100
     steps:
-      # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
+      # The upgrade tests build the previous release from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v6
         with:

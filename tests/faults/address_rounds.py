@@ -5,7 +5,7 @@ usage: address_rounds.py PROGRAM [--rounds N] [--seed N] [--busy N] [--late SECO
 
 Three hosts share an IPv4 and an IPv6 virtual IP. Each round injects a fault, usually on the host
 that has them. --busy starts N processes that spin on the CPU. With --earlier, one or two hosts run
-an older build. The output ends with a table. The exit code is 1 if two hosts responded at the same
+that binary. The output ends with a table. The exit code is 1 if two hosts responded at the same
 time, or if no host responded for longer than the promise plus --late.
 """
 
@@ -69,7 +69,7 @@ class AddressRounds(driver.Rounds):
         count = self.chance.choice((1, 2)) if self.options.earlier else 0
         self.earlier = self.chance.sample((1, 2, 3), count)
         for host in self.nodes:
-            self.faults.rules_flushed(host)  # An older binary would keep the last cluster's rules.
+            self.faults.rules_flushed(host)  # Discard the last cluster's rules.
             if host.number in self.earlier:
                 host.program = self.options.earlier
         self.system.bootstrap(DUCK_VIP=",".join(f"{it}@net0" for it in ADDRESSES))
@@ -87,7 +87,7 @@ class AddressRounds(driver.Rounds):
     def inject(self, fault: str) -> str:
         holder = self.until_held()
         victim = holder if self.chance.random() < 0.9 else self.chance.choice(self.nodes)
-        if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
+        if fault in ("both_killed_at_once", "both_stopped"):
             # Losing both the node and the keeper right after a firewall flush is a known
             # limitation; see docs/internals/safety.md.
             self.until(f"host {victim.number} has its firewall rules or is not the goose",

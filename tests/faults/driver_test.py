@@ -97,7 +97,7 @@ class Driver(unittest.TestCase):
         self.assert_exits(1, "'seeing nothing': ['the observer ScriptedObserver'", inject=inject)
 
     def test_any_wait_restarts_and_counts_a_hung_bystander(self):
-        words = iter([HUNG, "the node did not answer and was killed (signal 9)", HUNG])
+        words = iter([HUNG, HUNG, HUNG])
 
         def inject(rounds, _fault):
             rounds.second_node.die(next(words))

@@ -1,23 +1,23 @@
 """Cuts off the active machine of a service with a virtual IP, and checks for split brain.
 
-usage: service_address_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--earlier PROGRAM]
+usage: service_address_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--previous]
        [--addresses N]; needs root
 
 Three hosts each have a node and a runner. In each round the active machine fails, and in half of
 the rounds it is also the goose. Most faults come within seconds of another event (PRELUDES). With
---earlier, some nodes run an older build, and so do some runners unless there are more than 16
-addresses. The output lists the downtimes. The exit code is 1 if two commands overlapped, if two
-hosts answered the same packet, or if no host took over.
+--previous, some nodes and some runners run the previous release. The output lists the downtimes.
+The exit code is 1 if two commands overlapped, if two hosts answered the same packet, or if no host
+took over.
 """
 
 import itertools
-import os
 import shutil
 import statistics
 import time
 
 from tests.faults import commands
 from tests.faults.cluster import Cluster, Host, three_hosts
+from tests.released import building
 from tests.support import driver, faults, namespaces, processes, vip_probe
 
 NAME = "web"
@@ -27,7 +27,6 @@ FAILURES = ("power cut", "partition") * 2 + ("all processes killed",)
 PRELUDES = ("idle time", "a handover of the goose", "a voter restart", "the previous fault")
 PRELUDE_S = 2  # The longest time from a handover or a restart to the fault.
 IDLE_S = 3
-EARLIER_ADDRESSES_MAX = 16
 
 
 class ServiceCluster(Cluster):
@@ -44,8 +43,7 @@ class ServiceCluster(Cluster):
             "run", "--name", NAME, "--vip", ",".join(f"{it}@net0" for it in self.addresses),
             "--stop-timeout", "200ms", "--", *self.commands.words])
         if options.earlier:
-            has_few = address_count <= EARLIER_ADDRESSES_MAX
-            for group in [self.hosts] + [self.runners] * has_few:
+            for group in self.hosts, self.runners:
                 for it in chance.sample(group, chance.choice((1, 2))):
                     it.program = options.earlier
         self.bootstrap()
@@ -167,7 +165,10 @@ class FailoverRounds(ServiceRounds):
 
 if __name__ == "__main__":
     parser = driver.parser(__doc__, "worker", rounds=50)
-    parser.add_argument("--earlier", type=os.path.abspath)
+    parser.add_argument("--previous", action="store_true")
     parser.add_argument("--addresses", type=int, default=2)
+    arguments = parser.parse_args()
+    # Build it first, because git has no network in the namespaces.
+    arguments.earlier = arguments.previous and building.packaged_program(building.PREVIOUS_COMMIT)
     namespaces.enter()
-    driver.main("service addresses", FailoverRounds, parser.parse_args())
+    driver.main("service addresses", FailoverRounds, arguments)

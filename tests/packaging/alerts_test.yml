@@ -244,7 +244,7 @@ tests:
               description: "Run `duckduckgoose status --all` to see whether a longer election timeout would help."
       - {eval_time: 65m, alertname: DuckDuckGooseServiceLostLease}
 
-  - name: One service has no spare. The spare of the other one is of an older release.
+  - name: One service has no spare. The spare of the other one sends no reports.
     interval: 1m
     input_series:
       - series: duckduckgoose_voters{job="pond", instance="a"}

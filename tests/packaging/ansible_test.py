@@ -283,16 +283,15 @@ class ChangedService(RoleTest):
 
 
 class Rpm(RoleTest):
-    def test_is_installed_only_with_permission_and_if_it_can_run_the_jobs(self):
+    def test_is_installed_only_with_permission(self):
         self.a.run(EMPTY_RPM)
         # RPM 6 has this policy by default.
         self.on_each("mkdir -p /etc/rpm; echo '%_pkgverify_level all' >/etc/rpm/macros")
         self.variables["duckduckgoose_package"] = "empty.rpm"
         self.hosts["b"] = {"duckduckgoose_allow_unsigned": True}
-        self.hosts["c"] = self.hosts["b"] | {"duckduckgoose_jobs": {"dump": {"service": "mail"}}}
         self.playbook[0] |= {"gather_facts": False, "roles": [], "tasks": [
             {"import_role": {"name": NODE, "tasks_from": "package"}}]}
-        self.assertIn("needs version 0.3.0", self.play_fails("no signature"))
+        self.play_fails("no signature")
         self.assertEqual(self.on_each("HOME=/root rpm --query --all --queryformat '%{NAME}'"),
                          ["", NODE, ""])
 
@@ -398,7 +397,7 @@ class SecondAttempt(RoleTest):
 
 
 class Upgrade(RoleTest):
-    """Starts from release 0.1.0, which has been set up by hand."""
+    """Starts from the previous release, which has been set up by hand."""
 
     def test_restarts_the_goose_last_and_does_not_interrupt_services(self):
         self.set_up_by_hand()
@@ -426,7 +425,7 @@ class Upgrade(RoleTest):
         self.assert_no_overlap()
 
     def set_up_by_hand(self):
-        earlier = building.packaged(building.RELEASE_0_1_0)
+        earlier = building.packaged(building.PREVIOUS_COMMIT)
         shutil.copy(next(earlier.glob("package/*.deb")), self.package)
         self.set_up_with_a_witness()
         shutil.copy(next(self.packages.glob(self.package_files)), self.package)
@@ -503,5 +502,5 @@ class Faults(RoleTest):
 
 if __name__ == "__main__":
     skips.need_namespaces()
-    building.packaged(building.RELEASE_0_1_0)  # git has no network access in the test's namespaces.
+    building.packaged(building.PREVIOUS_COMMIT)  # git has no network in the test's namespaces.
     machines.main(RoleTest)

@@ -1,14 +1,11 @@
 """Applications in the group duckduckgoose-apps use the library on machines with a shared secret.
 
-usage: apps_group_test.py DIRECTORY-OF-THE-PACKAGE [Applications | UpgradeFrom070]; needs what
-machines.py needs
+usage: apps_group_test.py DIRECTORY-OF-THE-PACKAGE; needs what machines.py needs
 """
 
 import shutil
-import sys
 
 from tests.packaging import machines
-from tests.released import building
 from tests.support import skips
 
 GROUP = "duckduckgoose-apps"
@@ -26,7 +23,7 @@ sed 's|/usr/local/bin/worker|sleep infinity|; %s' /usr/share/doc/duckduckgoose/e
 AS_DAEMON = "s/^#User=.*/User=daemon/; s/^#DynamicUser/DynamicUser/"
 
 
-class GroupTest(machines.MachinesTest):
+class Applications(machines.MachinesTest):
     def setUp(self):
         super().setUp()
         self.set_up_cluster()
@@ -44,8 +41,6 @@ class GroupTest(machines.MachinesTest):
         return [it.strip() for it in self.on_each(
             f"getent --service=files group $(ps -o gid= {NODE_PID}) | cut -d: -f1")]
 
-
-class Applications(GroupTest):
     def test_members_lead_and_can_read_nothing_and_other_users_are_refused(self):
         self.start(self.a, "web", "User=www-data", MEMBER)
         self.start(self.a, "dynamic", "DynamicUser=yes", MEMBER)
@@ -71,37 +66,6 @@ class Applications(GroupTest):
         self.start(self.c, "beside-permanent-user", "DynamicUser=yes", MEMBER)
 
 
-class UpgradeFrom070(GroupTest):
-    """The library stays at 0.7.0 throughout."""
-
-    def install(self, packages):
-        shutil.copy(*packages.glob("*.deb"), self.shared / "next.deb")
-        before = self.on_each(f"echo {NODE_PID}")
-        self.on_each("dpkg --install ../next.deb")
-        self.assertEqual(self.on_each(f"echo {NODE_PID}"), before, "expected no restart")
-        for machine in self.machines.values():
-            machine.run(RESTART)
-            machine.until_connected()
-
-    def test_nodes_with_a_command_keep_their_group_and_a_downgrade_restores_all(self):
-        for machine, edit in (self.b, ""), (self.c, AS_DAEMON):
-            machine.run(INSTALL_RUN_CONF % edit + f"systemctl daemon-reload; {RESTART}")
-        self.b.run("cd /etc/duckduckgoose/names.d; echo HOLD=yes >owned; chown www-data owned")
-        self.assertEqual(self.groups(), ["", "", "daemon"])
-
-        self.install(machines.current_packages())
-        self.assertEqual(self.groups(), [GROUP, "", "daemon"])
-        for name, machine in self.machines.items():
-            self.start(machine, f"on-{name}", "DynamicUser=yes", MEMBER)
-        self.start(self.b, "owned", "User=www-data")
-
-        self.install(self.packages)
-        self.assertEqual(self.groups(), ["", "", "daemon"])
-        self.start(self.a, "late", "User=www-data", MEMBER, prints="...only root can run late...")
-
-
 if __name__ == "__main__":
     skips.need_namespaces()
-    if "Applications" not in sys.argv:
-        UpgradeFrom070.packages = building.packaged(building.RELEASES["0.7.0"]) / "package"
-    machines.main(GroupTest)
+    machines.main(Applications)

@@ -408,9 +408,6 @@ class NamesTest(MachinesTest):
     """A test whose machines have been set up as docs/services.md describes."""
 
     service = SERVICE  # The script that each service runs.
-    page = "services.md"
-    install_heading = "Set up three machines"
-    last_heading = "Run a second cluster"  # The setup follows `page` up to this heading.
     promise = None  # The election timeout, set before any service starts. None keeps the default.
 
     def setUp(self):
@@ -422,11 +419,11 @@ class NamesTest(MachinesTest):
             "install service /usr/local/bin/mailer; install service /usr/local/bin/nginx; "
             "install render /usr/local/bin/renderer; "
             "cp nginx.service /etc/systemd/system; systemctl enable --now nginx")
-        self.follow(pages.section("install.md", self.install_heading))
+        self.follow(pages.section("install.md", "Set up three machines"))
         if self.promise:
             self.machines["a"].run(f"duckduckgoose set promise {self.promise}")
-        text = (pages.DOCS / self.page).read_text(encoding="utf-8")
-        self.follow(text.partition(f"## {self.last_heading}")[0])
+        text = (pages.DOCS / "services.md").read_text(encoding="utf-8")
+        self.follow(text.partition("## Run a second cluster")[0])
 
 
 class Services(NamesTest):
@@ -472,8 +469,8 @@ class Services(NamesTest):
         machine, process = before["mailer"]
         self.assertEqual(machine.run(f"stat --format=%U /proc/{process}"), "worker\n")
 
-        # Imitate a unit file copied from an older release, which does not create the socket
-        # directory. Only a runner that runs as root can then find the node.
+        # Imitate systemd 247, under which the node cannot use the socket directory.
+        # Only a runner that runs as root can then find the node.
         old = next(it for it in self.machines.values() if it is not machine)
         old.run("printf '[Service]\\nRuntimeDirectory=\\n' "
                 ">/etc/systemd/system/duckduckgoose.service.d/old.conf; "

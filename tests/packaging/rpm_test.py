@@ -45,8 +45,6 @@ rm /usr/local/bin/systemctl /etc/systemd/system/duckduckgoose.service
 class Rpm(upgrade_test.Upgrade):
     package_files = "*.rpm"
     programs = "firewalld", "netbase", "rpm"  # netbase provides /etc/protocols for firewalld.
-    install_heading = machines.NamesTest.install_heading
-    last_heading = machines.NamesTest.last_heading
     version_command = "rpm --query --queryformat '%{VERSION}' duckduckgoose 2>/dev/null"
 
     def type(self, blocks):
@@ -149,5 +147,5 @@ class Rpm(upgrade_test.Upgrade):
 
 if __name__ == "__main__":
     skips.need_namespaces()
-    Rpm.earlier_packages = building.packaged(building.RELEASE_0_1_0) / "package"
+    Rpm.earlier_packages = building.packaged(building.PREVIOUS_COMMIT) / "package"
     machines.main(Rpm)

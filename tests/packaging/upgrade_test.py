@@ -1,10 +1,10 @@
-"""Upgrades three machines with systemd from an earlier commit's package, and rolls them back.
+"""Upgrades three machines with systemd from the previous release, and rolls them back.
 
-The machines are set up as that commit's documentation describes, including all drop-ins. Everything
-keeps running during the upgrade to the current package and during the rollback.
+The machines are set up as that release's documentation describes. Everything keeps running during
+the upgrade to the current package and during the rollback.
 
-usage: upgrade_test.py FOLDER-OF-THE-PACKAGE CLASS; needs what machines.py needs, and the commit of
-that class. Each release has two classes, such as ServicesFrom030 and GroupFrom030.
+usage: upgrade_test.py FOLDER-OF-THE-PACKAGE [WithData | WithTakeoverDelay]; needs what
+machines.py needs, and the commit of the previous release.
 
 Every service sends the test 50 heartbeats a second, so the test knows where each one ran and how
 long it was down.
@@ -14,7 +14,6 @@ import itertools
 import json
 import re
 import shutil
-import sys
 import time
 
 from tests.packaging import machines, observers
@@ -30,21 +29,9 @@ while true; do
 done
 """
 PROMISE_S = 3  # On a busy host, a node's restart might take too long for a timeout of 1 s.
-# The drop-ins that the earlier documentation describes, for the node and for a second cluster's
-# node.
-DROP_INS = """
-install service /usr/local/bin/worker
-install service /usr/local/bin/reporter
-cd /usr/share/doc/duckduckgoose/examples
-etc=/etc/systemd/system
-install -D -m 644 --target-directory=$etc/duckduckgoose.service.d run.conf vip.conf
-install -D -m 644 --target-directory=$etc/report.service.d run.conf
-sed --in-place s/worker/reporter/ $etc/report.service.d/run.conf
-systemctl daemon-reload
-"""
 SETTINGS = """
 find /etc/default /etc/duckduckgoose /etc/systemd -type f -exec sha256sum {} +
-for unit in %s; do duckduckgoose record --json --data /var/lib/$unit; done
+duckduckgoose record --json --data /var/lib/duckduckgoose
 """
 # WARM and LINKED read the clock before checking that they are still active, so a heartbeat's
 # timestamp always falls before the program lost the service.
@@ -112,16 +99,9 @@ systemctl enable --now duckduckgoose@group
 
 
 class Upgrade(machines.NamesTest):
-    """The steps of an upgrade. The machines start with the package and docs of `commit`."""
+    """The steps of an upgrade."""
 
     service = SERVICE
-    commit = None
-    # The headings that the documentation used before the first numbered release.
-    install_heading = "Three machines"
-    last_heading = "A second cluster"
-    # Maps each node's unit to the command that its goose runs, and to the option that selects the
-    # node.
-    clusters = {"duckduckgoose": (None, "--node localhost:4001")}
     names = "mail", "web"
     install_command = "apt install --yes --allow-downgrades ./duckduckgoose_*.deb"
     version_command = "dpkg-query --show --showformat='${Version}' duckduckgoose"
@@ -141,22 +121,13 @@ class Upgrade(machines.NamesTest):
         for service in list(self.beats.heard):
             self.beats.until_heard(service, self.machines, since)
 
-    def restart_each(self, unit):
-        """Restarts the nodes of a cluster one at a time, the goose last."""
-        _, node = self.clusters[unit]
-        for machine in sorted(self.machines.values(), key=lambda it: it.call(
-                f"duckduckgoose status --quiet {node}")[0] == 0):
-            machine.run(f"systemctl restart {unit} && duckduckgoose wait {node}")
-            for it in self.machines.values():
-                it.until_printed(["... 3 of 3 voters, ..."], f"duckduckgoose status {node}")
-
     def settings(self):
-        """Yields each machine's configuration checksums and its nodes' saved cluster settings."""
-        for output in self.on_each(SETTINGS % " ".join(self.clusters)):
-            files, *records = output.split("\n{")
-            yield files, [{key: it["config"][key] for key in ("promise_us", "limits", "removed")}
-                          | {"node": it["node"]["id"], "cluster": it["cluster"]}
-                          for it in (json.loads("{" + record) for record in records)]
+        """Yields each machine's configuration checksums and its node's saved cluster settings."""
+        for output in self.on_each(SETTINGS):
+            files, text = output.split("\n{")
+            record = json.loads("{" + text)
+            yield (files, record["node"]["id"], record["cluster"],
+                   {key: record["config"][key] for key in ("promise_us", "limits", "removed")})
 
     def complaints(self):
         """Returns the level and event of each warning and error in the logs."""
@@ -173,16 +144,15 @@ class Upgrade(machines.NamesTest):
         self.assertEqual(self.beats.all_starts(), before, "expected no restart on installation")
 
     def restart_nodes(self):
+        """Restarts the nodes one at a time, the goose last."""
         before = self.beats.all_starts()
-        for unit, (command, _) in self.clusters.items():
-            self.restart_each(unit)
-            if command:
-                harness.until(f"the command {command} starts again", lambda it=command: len(
-                       self.beats.starts(it)) > len(before[it]))
-                self.assertLess(self.beats.away(command), PROMISE_S)
-                before[command].append(self.beats.starts(command)[-1][0])
+        for machine in sorted(self.machines.values(),
+                              key=lambda it: it.call("duckduckgoose status --quiet")[0] == 0):
+            machine.run("systemctl restart duckduckgoose && duckduckgoose wait")
+            for it in self.machines.values():
+                it.until_printed(["... 3 of 3 voters, ..."], "duckduckgoose status")
         self.assertEqual(self.beats.all_starts(), before,
-                         "expected the node restarts to restart only each goose's command, once")
+                         "expected the node restarts to restart no service")
 
     def restart_runners(self):
         for machine in self.machines.values():
@@ -212,61 +182,9 @@ class Upgrade(machines.NamesTest):
             self.assertEqual(tokens, sorted(tokens), f"expected no decrease in {service}'s token")
 
 
-class WithDropIns(Upgrade):
-    """Two clusters whose geese each run a command, plus two services."""
-
-    commit = "1dbfdc3884197662c514e6e4bff8fdbb2be0700c"
-    page = "names.md"
-    clusters = {"duckduckgoose": ("worker", "--node localhost:4001"),
-                "report": ("reporter", "--node localhost:4002")}
-
-    def setUp(self):
-        super().setUp()
-        self.on_each(DROP_INS)
-        self.follow(pages.section("run.md", "Several commands"))
-        for unit, (_, node) in self.clusters.items():
-            self.restart_each(unit)
-            self.machines["a"].run(f"duckduckgoose set promise {PROMISE_S}s {node}; "
-                                   f"duckduckgoose set replace-after 7m {node}")
-        self.until_all_run(4)
-
-    def fastest(self, service, text):
-        """Moves the service three times by running `text` on its machine.
-
-        Returns the shortest downtime, because that is the least affected by other load on the host.
-        """
-        times = []
-        for _ in range(3):
-            starts = self.beats.starts(service)
-            machine = self.machines[starts[-1][0][0]]
-            # Retry, because a node that has just started refuses to become the goose.
-            harness.until(f"`{text}` succeeds", lambda it=machine: it.call(text)[0] == 0)
-            harness.until(f"{service} starts again after `{text}`", lambda it=len(starts): len(
-                   self.beats.starts(service)) > it)
-            times.append(self.beats.away(service))
-        return min(times)
-
-    def measure(self):
-        return {"handover": self.fastest("worker", "duckduckgoose handover"),
-                "crash": self.fastest("worker", machines.KILL_NODE),
-                "handover of a name": self.fastest("mailer", "duckduckgoose handover --name mail")}
-
-    def test_upgrade_and_rollback_cause_no_overlap_slowdown_or_new_warning(self):
-        speed, complaints = self.measure(), self.complaints()
-        self.replace(machines.current_packages())
-        present = self.measure()
-        print(f"seconds without the service, earlier: {speed}\nand now: {present}")
-        for what, seconds in speed.items():
-            self.assertLess(present[what], 2 * seconds + 0.5, what)
-        self.replace(self.packages)
-        self.assertLessEqual(self.complaints(), complaints)
-        self.assert_none_ran_twice()
-
-
 class WithEachKindOfService(Upgrade):
     """UNIT=, CMD=, a warm standby, a command with an external store, and a library client."""
 
-    commit = "72929cdfccb3920457e7388fae3c03bf6a20b90a"
     names = "linked", "mail", "warm", "web"
 
     def setUp(self):
@@ -320,7 +238,6 @@ class WithEachKindOfService(Upgrade):
 class WithTakeoverDelay(Upgrade):
     """A group of units with a takeover delay and a readiness check."""
 
-    commit = "21f35de4ca6bd166a9fb677adac31b5d4b36d773"
     names = ("group",)
 
     def setUp(self):
@@ -347,13 +264,10 @@ class WithTakeoverDelay(Upgrade):
     def check_readiness_and_confirmed_stop(self):
         unready, ready = (it for it in self.machines.values() if it is not self.holder())
         unready.run("touch /run/unready")
-        # The client prints the state and the runner supplies the reason. Either can use the old or
-        # the new wording.
-        line = re.compile(
-            rf"(?m)^ *{unready.name}:4001 (stands aside|is not available as a spare): "
-            r"(its DUCK_READY fails|the readiness check \(DUCK_READY\) is failing)")
+        line = (f"{unready.name}:4001 is not available as a spare: "
+                "the readiness check (DUCK_READY) is failing")
         harness.until(f"`status` reports that the readiness check fails on machine {unready.name}",
-                      lambda: line.search(ready.call("duckduckgoose status --name group")[1]))
+                      lambda: line in ready.call("duckduckgoose status --name group")[1])
         handover = "duckduckgoose handover --name group"
         self.assertEqual(ready.call(f"{handover} --to {unready.name}")[0], 1)
         self.move(handover)
@@ -417,7 +331,7 @@ class WithData(WithEachKindOfService):
               for it in self.a.get("/jobs")["jobs"])}
 
     def run_job_with_notes(self):
-        """Saves a record with the fields that 0.3.0 does not know."""
+        """Saves a record with the optional fields `killed` and `service_down`."""
         self.a.until_printed(["mail ... running ... 3"], "duckduckgoose status")
         (_, pid, _), _, _ = self.beats.starts("mailer")[-1]
         self.restarts("mailer", "duckduckgoose only --job dump --every 1d --name mail -- "
@@ -438,20 +352,8 @@ class WithData(WithEachKindOfService):
         self.not_invoked.pop().run(f"{self.job} false")  # Fails if the finished run is repeated.
 
 
-def upgrades_from_releases():
-    """Yields the classes for the numbered releases, whose docs have the current headings."""
-    for version, commit in building.RELEASES.items():
-        services = WithEachKindOfService if version == "0.1.0" else WithData
-        for name, base in ("Services", services), ("Group", WithTakeoverDelay):
-            yield type(f"{name}From{version.replace('.', '')}", (base,), {
-                "commit": commit, "install_heading": machines.NamesTest.install_heading,
-                "last_heading": machines.NamesTest.last_heading})
-
-
 if __name__ == "__main__":
-    globals().update({it.__name__: it for it in upgrades_from_releases()})
-    chosen = globals()[sys.argv[2]]
     skips.need_namespaces()
-    earlier = building.packaged(chosen.commit)
-    chosen.packages, pages.DOCS = earlier / "package", earlier / "docs"
+    earlier = building.packaged(building.PREVIOUS_COMMIT)
+    Upgrade.packages, pages.DOCS = earlier / "package", earlier / "docs"
     machines.main()

@@ -13,20 +13,10 @@ import subprocess
 
 from tests.support import CACHE, ROOT, debian, skips
 
-RELEASE_0_1_0 = "63b6baf8e0fed97cf3c9e33016fe88bbce20d6ff"
 SAMPLES = ROOT / "tests/released"
-# Maps each numbered release to its commit. All but the first have samples.
-RELEASES = {"0.1.0": RELEASE_0_1_0} | {it.parent.name: it.read_text(encoding="ascii").strip()
-                                       for it in SAMPLES.glob("*.*.*/commit")}
-
-
-def numbers_of(version):
-    return [int(it) for it in version.split(".")]
-
-
-def python_node_in(source):
-    """Returns the files of the example node. Up to 0.6.0, they were directly in examples/."""
-    return sorted([*source.glob("examples/*.py"), *source.glob("examples/python-node/*.py")])
+# The samples of the previous release, which is the only one that has more than its stored data.
+PREVIOUS, = (it.parent for it in SAMPLES.glob("*/commit"))
+PREVIOUS_COMMIT = (PREVIOUS / "commit").read_text(encoding="ascii").strip()
 
 
 def digest_of(example):
@@ -93,4 +83,4 @@ def packaged_program(commit):
 
 
 if __name__ == "__main__":
-    print(packaged(RELEASES[max(RELEASES, key=numbers_of)]))
+    print(packaged(PREVIOUS_COMMIT))

@@ -3,22 +3,22 @@
     python3 -m tests.released.make VERSION COMMIT
 
 Builds the binary of that commit and writes tests/released/VERSION/, which README.md explains. Run
-this as root, because the nodes in the sample data directories listen on ports 1 to 3. Those ports
-ensure that a test that restarts the nodes cannot reach an unrelated node.
+this as root, because the nodes in the sample data directories listen on ports 1 to 3.
 """
 
 import json
 import os
 import re
 import shutil
-import signal
 import sys
 
-from tests.released import building, options, uses
+from tests.released import building, make_data, options, uses
 from tests.support import ROOT, harness, skips
 
 # These metrics exist only if a request happened to be retried.
 TIMING_DEPENDENT = re.compile('code="[45]')
+# Like examples/, these samples are kept only for the latest release.
+REPLACED = "commit", "events.json", "frames", "options.json", "protocol.schema.json", "uses.json"
 FOLDER = None  # The directory of the new samples, which is named after the release.
 
 
@@ -45,7 +45,7 @@ class Make(uses.Scene):
     def test_answers(self):
         self.build(FOLDER / "secret")
         answers = []
-        for code, use in uses.supported_by(FOLDER.name):
+        for code, use in uses.USES:
             def answered(line=use, wanted=code):
                 self.last = self.answer(line)
                 return self.last["code"] == wanted
@@ -60,28 +60,18 @@ class Make(uses.Scene):
         (FOLDER / "lease").write_text(self.store.record, encoding="ascii")
         write("events.json", self.events.seen)
 
-    def test_data(self):
-        nodes = [harness.Node(self.folder, port) for port in (1, 2, 3)]
-        self.nodes += nodes
-        nodes[0].start(DUCK_PROMISE="1s")
-        harness.until("the first node is the goose", nodes[0].is_goose)
-        for node in nodes[1:]:
-            node.start(DUCK_JOIN=nodes[0].address)
-        self.until_voters(nodes, 3)
-        for node in (nodes[1], nodes[2], nodes[0]):
-            self.hand_over_to(node, nodes[1])
-        command("set", "replace-after", "1h", "--node", nodes[0].address)
-        for node in nodes:
-            node.signal(signal.SIGTERM)
-        for number, node in enumerate(nodes, 1):
-            self.assertEqual(node.wait(), 0, node.words())
-            (FOLDER / "data" / str(number)).mkdir(parents=True)
-            for name in ("record", "record.held", "history"):
-                shutil.copyfile(node.data / name, FOLDER / "data" / str(number) / name)
+
+class Data(make_data.MakeData):
+    def setUp(self):
+        super().setUp()
+        self.samples = FOLDER / "data"
 
 
 def make(commit):
     built = building.built(commit, "wire_frames_tool")
+    for name in REPLACED:
+        (building.PREVIOUS / name).unlink()
+    shutil.rmtree(building.PREVIOUS / "examples")
     shutil.rmtree(FOLDER, ignore_errors=True)
     FOLDER.mkdir()
     (FOLDER / "commit").write_text(commit + "\n", encoding="ascii")
@@ -97,7 +87,7 @@ def make(commit):
     shutil.copyfile(source / "docs/protocol.schema.json", FOLDER / "protocol.schema.json")
     (FOLDER / "examples").mkdir()
     unchanged = ""
-    for it in building.python_node_in(source):
+    for it in sorted(source.glob("examples/python-node/*.py")):
         present = ROOT / "examples/python-node" / it.name
         if present.exists() and building.digest_of(present) == building.digest_of(it):
             unchanged += f"{building.digest_of(it)}  {it.name}\n"
@@ -111,7 +101,7 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     FOLDER, COMMIT = building.SAMPLES / sys.argv[1], building.full_name_of(sys.argv[2])
     if not re.fullmatch(r"\d+\.\d+\.\d+", sys.argv[1]):
-        sys.exit(f'invalid version "{sys.argv[1]}": expected three numbers, such as 0.3.0')
+        sys.exit(f'invalid version "{sys.argv[1]}": expected three numbers, such as 1.2.3')
     with harness.testing(str(building.packaged_program(COMMIT))):
         make(COMMIT)
         skips.main(sys.argv[:1])

@@ -11,10 +11,8 @@ from tests.support import help_text
 
 ENTRY = re.compile(r"""^\ \ (?:(?P<short>-\w),\ )?(?P<flag>--[a-z-]+)(?:\ (?P<value>[A-Z]\S*))?
                        (?P<text>.*(?:\n\ {6}.*)*)$""", re.MULTILINE | re.VERBOSE)
-# The second alternative in each pattern matches the layout of earlier releases: "text (4001)
-# [DUCK_PORT]".
-VARIABLE = re.compile(r"(?:Environment: |\[)(DUCK_\w+)")
-DEFAULT = re.compile(r"(?m)^ +Default: (\S+)$| \(([^ ()]+)\)(?: \[\w+\])?\Z")
+VARIABLE = re.compile(r"Environment: (DUCK_\w+)")
+DEFAULT = re.compile(r"(?m)^ +Default: (\S+)$")
 
 
 def asked(program, *words):
@@ -30,7 +28,7 @@ def options_in(page):
         default = DEFAULT.search(found["text"])
         options[found["flag"]] = {"takes_value": found["value"] is not None}
         said = {"short": found["short"], "variable": variable and variable[1],
-                "default": default and (default[1] or default[2])}
+                "default": default and default[1]}
         options[found["flag"]] |= {name: text for name, text in said.items() if text}
     return options
 

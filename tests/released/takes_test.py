@@ -1,28 +1,25 @@
-"""Checks that the current binary accepts what each release accepted, and responds compatibly.
+"""Checks that the current binary accepts what the previous release did, and responds compatibly.
 
 This covers commands, options, variables, exit codes, paths, keys, events, metrics and frames.
 
-    takes_test.py PROGRAM TOOL [CLIENT [RELEASE]]
+    takes_test.py PROGRAM TOOL [CLIENT]
 
 TOOL is built from tests/unit/wire/frames_tool.cpp. CLIENT is another binary to run the commands
-with. RELEASE is a directory of samples, and limits the test to those.
+with.
 """
 
 import json
-import pathlib
 import subprocess
 import unittest
 
 import jsonschema
 
-from tests.released import options, shape, uses
+from tests.released import building, options, shape, uses
 from tests.support import harness
 
-RELEASES = sorted(it.parent for it in pathlib.Path(__file__).resolve().parent.glob("*/uses.json"))
 
-
-def sample(release, name):
-    return json.loads((release / name).read_text(encoding="utf-8"))
+def sample(name):
+    return json.loads((building.PREVIOUS / name).read_text(encoding="utf-8"))
 
 
 def without_causes(events):
@@ -35,11 +32,10 @@ class Offers(unittest.TestCase):
 
     def test_released_commands_options_variables_and_defaults_are_unchanged(self):
         present = options.offered_by(uses.CLIENT or harness.PROGRAM)
-        for release in RELEASES:
-            for command, released in sample(release, "options.json").items():
-                with self.subTest(release=release.name, command=command):
-                    self.assertIn(command, present)
-                    self.assertEqual(released, {it: present[command].get(it) for it in released})
+        for command, released in sample("options.json").items():
+            with self.subTest(command=command):
+                self.assertIn(command, present)
+                self.assertEqual(released, {it: present[command].get(it) for it in released})
 
 
 class Frames(unittest.TestCase):
@@ -48,15 +44,13 @@ class Frames(unittest.TestCase):
                               timeout=harness.LIMIT).stdout.splitlines()
 
     def test_every_released_frame_is_accepted(self):
-        for release in RELEASES:
-            lines = (release / "frames").read_text(encoding="utf-8")
-            self.assertEqual(set(self.frames("judge", lines)), {"accepted"}, release.name)
+        lines = (building.PREVIOUS / "frames").read_text(encoding="utf-8")
+        self.assertEqual(set(self.frames("judge", lines)), {"accepted"})
 
-    def test_current_frames_match_every_released_schema(self):
-        for release in RELEASES:
-            schema = jsonschema.Draft202012Validator(sample(release, "protocol.schema.json"))
-            for line in self.frames("print"):
-                schema.validate(json.loads(line))
+    def test_current_frames_match_the_released_schema(self):
+        schema = jsonschema.Draft202012Validator(sample("protocol.schema.json"))
+        for line in self.frames("print"):
+            schema.validate(json.loads(line))
 
 
 NO_CONTAINMENT = 78  # The exit code if the user is not allowed to create a control group.
@@ -65,17 +59,15 @@ NO_CONTAINMENT = 78  # The exit code if the user is not allowed to create a cont
 class Uses(uses.Scene):
     patience = harness.LIMIT  # In seconds. Drops to 0 after the first failure.
 
-    def check(self, release):
-        self.build(release / "secret")
-        if (release / "lease").exists():
-            self.store.record = (release / "lease").read_text(encoding="ascii")
-        for released in sample(release, "uses.json"):
+    def test_released_uses_get_compatible_results(self):
+        self.build(building.PREVIOUS / "secret")
+        for released in sample("uses.json"):
             needs_cgroup = "--contain cgroup" in released["use"]
             if needs_cgroup and self.answer(released["use"])["code"] == NO_CONTAINMENT:
                 continue
             with self.subTest(released["use"]):
                 self.same(released, lambda it=released: self.answer(it["use"]))
-        for name, released in sample(release, "events.json").items():
+        for name, released in sample("events.json").items():
             with self.subTest(event=name):
                 self.same(without_causes(released),
                           lambda it=name: without_causes(self.events.seen.get(it, [])))
@@ -99,13 +91,6 @@ class Uses(uses.Scene):
             self.fail("expected the result to match the sample:\n" + "\n".join(self.left))
 
 
-def test_of(release):
-    return lambda self: self.check(release)
-
-
 if __name__ == "__main__":
-    TOOL, uses.CLIENT, chosen = map(harness.path_argument, (2, 3, 4))
-    RELEASES = [pathlib.Path(chosen)] if chosen else RELEASES
-    for folder in RELEASES:
-        setattr(Uses, f"test_those_of_{folder.name}", test_of(folder))
+    TOOL, uses.CLIENT = map(harness.path_argument, (2, 3))
     harness.main()

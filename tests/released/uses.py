@@ -5,7 +5,7 @@ request (`GET n1/status`, optionally with a body and headers), `start r1 COMMAND
 runner in the background, or `stop n1`, which sends SIGTERM.
 
 Placeholders in <> are looked up in Scene.names. make.py saves the uses with their results, so a
-test can replay each release's uses even after they have been removed from this file.
+test can replay the previous release's uses even after they have been removed from this file.
 """
 
 import contextlib
@@ -20,7 +20,6 @@ import signal
 import subprocess
 import threading
 
-from tests.released import building
 from tests.support import fake_store, harness, runner_fixture
 
 CLIENT = None  # The binary that runs the commands. If None, the nodes' binary is used.
@@ -30,8 +29,7 @@ HEADERS = ("Allow", "Cache-Control", "Content-Type", "Location", "Retry-After")
 SERVICE_FILE = "CMD=sleep infinity\nDUCK_HEALTH=true\nDUCK_READY=true\nDUCK_TAKEOVER_DELAY=5s\n"
 
 # Pairs of an expected exit code or HTTP status and an invocation. make.py retries each invocation
-# until it gets that code, and then saves the result. A third value names the first release that
-# supports the invocation.
+# until it gets that code, and then saves the result.
 USES = [
     # Requests to the goose, to a duck, and to a node that is not in a cluster.
     (200, "GET n1/status"),
@@ -56,7 +54,7 @@ USES = [
     (503, "GET lone/readyz"),
     (200, "GET n1/members"),
     (200, "GET n1/members?limit=3&after=0000000000000001"),
-    (200, "GET n1/peers/<n2.id>/reach/<n3.id>", "0.4.0"),
+    (200, "GET n1/peers/<n2.id>/reach/<n3.id>"),
     # Errors.
     (404, "GET n1/nothing"),
     (400, "GET n1/members?limit=0"),
@@ -195,13 +193,12 @@ USES = [
     (200, "GET n1/names/<service>/history"),
     (0, "spread --quiet --node <n1>"),
     (0, "cordon --json --node <n3>"),
-    (0, "cordon --no-verify --json --node <n3>", "0.7.0"),
+    (0, "cordon --no-verify --json --node <n3>"),
     (200, "POST n3/uncordon '{}'"),
     # A scheduled job. The second machine joins the run of the first.
     (0, "only --job <job> --every 1d --node <n1> -- env"),
     (9, "only --job <job> --every 1d -E 9 --node <n2> -- false"),
-    (7, "only --job <job> --every 1w --now --name <service> --node <n2> -- sh -c 'exit 7'",
-     "0.3.0"),
+    (7, "only --job <job> --every 1w --now --name <service> --node <n2> -- sh -c 'exit 7'"),
     (2, "only --job <job> --node <n1> -- true"),
     (200, "GET n1/jobs"),
     (200, "GET n1/metrics"),
@@ -217,11 +214,11 @@ USES = [
     (0, "status --name <stored> --elector <store>"),
     (0, "stop r3"),
     (0, "start r4 run --name <stored> --elector <store> --lease 30s --probe-port <probes.port> "
-        "--contain sweep -- sleep infinity", "0.6.0"),
-    (0, "status --name <stored> --elector <store>", "0.6.0"),
-    (200, "GET probes/names/<stored>/goose", "0.6.0"),
-    (200, "GET probes/names/<stored>/status?hold=500", "0.6.0"),
-    (0, "stop r4", "0.6.0"),
+        "--contain sweep -- sleep infinity"),
+    (0, "status --name <stored> --elector <store>"),
+    (200, "GET probes/names/<stored>/goose"),
+    (200, "GET probes/names/<stored>/status?hold=500"),
+    (0, "stop r4"),
     (2, "run --name <stored> --elector nonsense -- true"),
     # Finally, n2 is left alone without a quorum.
     (0, "stop n1"),
@@ -229,12 +226,6 @@ USES = [
     (75, "status --json --node <n2>"),
     (200, "GET n2/status"),
 ]
-
-
-def supported_by(version):
-    """Returns the code and the invocation of each entry in USES that this release supports."""
-    return [(code, use) for code, use, *since in USES
-            if not since or building.numbers_of(*since) <= building.numbers_of(version)]
 
 
 def parsed(text):

@@ -187,9 +187,7 @@ class Node:
     def was_killed_as_hung(self):
         """Whether the keeper has killed the node for not responding since the last start."""
         # The keeper logs the same event and fields for any kill, so only the message differs.
-        # The second wording is that of the earlier build in scripts/nightly.
-        return any(f"{it} and was killed (signal" in self.words_since_start()
-                   for it in ("stopped responding", "did not answer"))
+        return "stopped responding and was killed (signal" in self.words_since_start()
 
 
 class ClusterTest(unittest.TestCase):

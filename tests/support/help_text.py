@@ -23,8 +23,8 @@ def rows(body):
 
 
 def command_groups(text):
-    """The (title, rows) of each group of commands. Earlier releases have a single group."""
-    found = sections(text, r"(?:[\w -]+ commands|commands(?: \(.*\))?)")
+    """The (title, rows) of each group of commands."""
+    found = sections(text, r"[\w -]+ commands")
     return [(title, rows(body)) for title, body in found]
 
 

@@ -100,8 +100,7 @@ class ReleasesTest(harness.ClusterTest):
         os.kill(node.pid(), signal.SIGKILL)
         node.wait()
         last_words = node.words().split("\n")[-2]
-        told = "(told|notified)" if node.release == EARLIER else "notified"
-        self.assertRegex(last_words, rf"was killed \(signal 9\); other voters were {told} within")
+        self.assertIn("was killed (signal 9); other voters were notified within", last_words)
 
     def end_as_goose(self, nodes, node, end):
         """Makes the node the goose, stops it with `end`, waits for the failover and restarts it."""
