@@ -26,7 +26,7 @@ struct RefusePeer {
   std::string to_peer;             ///< The reason in the close frame, which the peer logs.
   std::string to_log;              ///< The reason that this node logs.
   bool is_foreign = false;         ///< The peer is in a different cluster with the same name.
-  bool is_other_protocol = false;  ///< The two nodes have no protocol version in common.
+  bool is_other_protocol = false;  ///< The two nodes' versions are incompatible.
   /// True if the rejection is harmless and temporary: a new node has taken over an old node's
   /// address, and receives the connections meant for the old node until the goose replaces the old
   /// node.

@@ -45,6 +45,34 @@ TEST(Greeting, rejects_a_peer_from_another_cluster_and_flags_a_cluster_name_clas
   EXPECT_FALSE(refusal(greet(hello(1), other)).is_foreign);
 }
 
+wire::Hello of_release(wire::Hello it, std::string version) {
+  it.version = std::move(version);
+  it.features = {"priority=100"};
+  return it;
+}
+
+TEST(Greeting, rejects_a_release_before_0_10_and_tells_both_sides_how_to_upgrade) {
+  for (const std::string version : {"0.1.0", "0.9.0+20270104.101500", "0.9.99"}) {
+    for (const wire::Hello& peer : {hello(2), hello(2, std::nullopt)}) {
+      const RefusePeer why = refusal(greet(hello(1), of_release(peer, version)));
+      EXPECT_EQ(why.code, CloseCode::protocol_error);
+      EXPECT_TRUE(why.is_other_protocol);
+      EXPECT_EQ(why.to_log,
+                "the peer's version (" + version + ") is too old; upgrade it to 0.10 or later");
+      EXPECT_EQ(why.to_peer,
+                "this node's version is too old for the peer; upgrade it to 0.10 or later");
+    }
+  }
+}
+
+TEST(Greeting, accepts_later_releases_and_any_version_of_another_implementation) {
+  for (const std::string version : {"0.10.0", "0.10.0+20270105.042353", "0.11.0", "1.0.0", "x", ""})
+    EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), of_release(hello(2), version))));
+  wire::Hello other = hello(2);
+  other.version = "0.1.0";
+  EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), other)));
+}
+
 TEST(Greeting, rejects_a_peer_that_expects_a_different_node_id) {
   wire::Hello lost = hello(2);
   lost.to = NodeId{9};
@@ -81,11 +109,11 @@ TEST(Greeting, rejects_a_join_across_machines_if_either_node_advertises_a_loopba
     EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(founder, lost, false)))
         << "expected a loopback address to be accepted if both nodes are on the same machine";
     EXPECT_TRUE(std::holds_alternative<BindLink>(greet(founder, at(loopback, hello(2)), true)))
-        << "expected an existing member to be accepted, because an older version let it join";
+        << "expected an existing member to be accepted whatever its address";
   }
 }
 
-TEST(Greeting, withholds_a_configuration_with_disabled_services_from_an_older_node) {
+TEST(Greeting, withholds_a_configuration_with_disabled_services_from_a_version_1_node) {
   const wire::Hello older{.protocol = {.min = 1, .max = 1}};
   Message message{.config = Configuration{}, .body = Heartbeat{}};
   EXPECT_FALSE(strip_config_for(older, message));
