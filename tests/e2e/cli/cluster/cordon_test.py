@@ -105,14 +105,14 @@ class Cordon(fake_runner.FakeRunnersTest):
 
 
 class DecliningRunner(fake_runner.FakeRunner):
-    """Mimics a runner from an older release that declines the lease without saying why."""
+    """Mimics a client that sends no reports, and that declines the lease without saying why."""
 
     def ask(self, line, state=None):
         super().ask(line, "over")
 
 
-class OlderRunner(fake_runner.FakeRunnersTest):
-    def test_cordon_fails_if_an_older_spare_declines_the_service(self):
+class SilentRunner(fake_runner.FakeRunnersTest):
+    def test_cordon_fails_if_a_spare_without_reports_declines_the_service(self):
         first, second, _ = self.cluster_for_services()
         self.runners += [fake_runner.FakeRunner(self.book, first, "mail"),
                          DecliningRunner(self.book, second, "mail")]

@@ -100,11 +100,27 @@ class Listing(unittest.TestCase):
                 self.assertNotIn("db failed on", err)
 
     def test_listing_causes_no_warning_if_it_does_not_matter(self):
-        too_old = 404, {"type": "not_found", "title": "Not found", "status": 404, "detail": ""}
-        for words, failure in (["--no-verify"], self.NO_GOOSE), ([], too_old):
-            with self.subTest(words):
-                done = self.move(["handover", "--name", "db", *words], itertools.repeat(failure))
-                self.assertEqual(done, (0, "Done.\n", ""))
+        done = self.move(["handover", "--name", "db", "--no-verify"],
+                         itertools.repeat(self.NO_GOOSE))
+        self.assertEqual(done, (0, "Done.\n", ""))
+
+    def cordon_without(self, broken, failure):
+        """Cordons an idle machine whose node responds to the path `broken` with `failure`."""
+        def answer(method, path, _):
+            bodies = {"/names": {"names": []}, "/jobs": {"jobs": []}, broken: failure}
+            if method == "POST":
+                return {"in_force": True, "detail": "Done."}
+            return bodies.get(path.split("?")[0], fake_node.status_of("", 7, 2))
+        return harness.call("cordon", "--node", fake_node.start(self, answer).address, *SLOW)
+
+    def test_cordon_fails_if_it_cannot_list_the_services_or_the_jobs(self):
+        self.assertEqual(self.cordon_without("/nothing", None)[0], 0)
+        not_found = 404, {"type": "not_found", "title": "Not found", "status": 404, "detail": ""}
+        for path, failure in itertools.product(("/names", "/jobs"), (not_found, (502, "proxy"))):
+            with self.subTest(path=path, status=failure[0]):
+                code, _, err = self.cordon_without(path, failure)
+                self.assertEqual(code, harness.TRY_AGAIN, err)
+                self.assertRegex(err, "cannot check whether .*; the cordon remains in effect")
 
     def test_listing_is_retried_for_only_a_quarter_of_the_timeout(self):
         """Attempts are at least 100 ms apart, so a slow machine makes even fewer."""
