@@ -601,7 +601,7 @@ static void explain_kill(ddg_election* e) {
            "%.100s; takeover_delay is %g s%s\n",
            (int)getpid(), e->rules.name, e->rules.why, (double)e->rules.delay / (1000 * MS),
            e->rules.has_delays ? ", and must be a tenth more than the longest piece of work"
-                               : ", but does not apply under `run --warm` or with an old node");
+                               : ", but does not apply under `run --warm`");
   e->explained = e->rules.token;
   unlock();
   struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
@@ -943,10 +943,9 @@ size_t ddg_why(ddg_election* e, char* text, size_t size) {
   begin(e);
   if (e->rules.begun || e->rules.why[0] != '\0') why = e->rules.why;
   if (e->trouble == EACCES) why = e->refusal;
-  const char* const warning =
-      e->trouble == ENOTSUP && *why != '\0'
-          ? " (the takeover delay does not apply under `run --warm` or with an old node)"
-          : "";
+  const char* const warning = e->trouble == ENOTSUP && *why != '\0'
+                                  ? " (the takeover delay does not apply under `run --warm`)"
+                                  : "";
   const int length = snprintf(text, size, "%.4000s%s", why, warning);
   if (e->trouble != 0) errno = e->trouble;
   end(e);

@@ -93,7 +93,7 @@ int ddg_left_ms(ddg_election* election, uint64_t token);
  *
  * Anyone can read the status, so keep secrets out of the text. Only its first 200 bytes are used,
  * and control characters and invalid UTF-8 are replaced. The report is ignored if the token is
- * stale, under `run --warm`, and if the node is too old. */
+ * stale, and under `run --warm`. */
 void ddg_report_problem(ddg_election* election, uint64_t token, const char* text);
 
 /* Reports that all of this turn's work has stopped, including that of child processes. Another
@@ -115,7 +115,7 @@ void ddg_wake(ddg_election* election);
  * while the work can continue. Sets errno to EACCES if the node rejects this program, for example
  * because of the user it runs as, and to ENOENT if no node has been reachable for 1.5 s.
  * ENOTSUP means that the program gets turns, but no takeover delay after its lease, because it runs
- * under `run --warm` or the node is too old.
+ * under `run --warm`.
  *
  * ddg_goose(): the node whose machine holds the service, such as "b:4001". With an external
  * store, it is the machine's name. Empty: unknown. */

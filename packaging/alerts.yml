@@ -66,7 +66,7 @@ groups:
           description: "Run `duckduckgoose status` on {{ $labels.instance }} to find the cause."
 
       # Nodes are scraped at different times, so after a move every node might report 0 once.
-      # Runners from older releases do not report whether their service is running. For those,
+      # Clients such as wait.js do not report whether their service is running. For those,
       # holding the service counts as running it.
       # A node that is cut off from the goose might have missed `enable`, so its list of disabled
       # services is ignored here and in the next alert.
@@ -182,7 +182,7 @@ groups:
           description: "The command will stop when its lease expires. Check the runner's log for the cause."
 
       # The goose cannot see a partition between the other voters. If it fails, at least one of them
-      # must still reach a quorum. Nodes up to version 0.6.0 do not export duckduckgoose_is_voter.
+      # must still reach a quorum.
       - alert: DuckDuckGooseNoFailureTolerated
         expr: >-
           max by (job) (duckduckgoose_failures_tolerated and duckduckgoose_is_goose == 1) == 0

@@ -30,15 +30,6 @@ void HolderSearch::check_vips(const State& state) {
   }
 }
 
-void HolderSearch::check_promises(const State& state) {
-  for (const Index index : state.mail) {
-    if (index == none || world_.older != mails_[index].node) continue;
-    const auto* const answer = std::get_if<names::RenewResponse>(&mails_[index].content);
-    if (answer != nullptr && answer->promise > Duration{0})
-      violate("older node", "an older node gets a shortened grant", state);
-  }
-}
-
 /// No clock stops in these worlds, so a turn with a valid lease is always the latest (N16, N18).
 void HolderSearch::check_superseded(const State& state) {
   for (std::size_t place = 0; place < world_.machines; ++place) {
@@ -79,7 +70,6 @@ void HolderSearch::check(const State& state) {
   check_siblings(state);
   check_vips(state);
   check_superseded(state);
-  check_promises(state);
   for (std::size_t name = 0; name < world_.names; ++name) {
     std::string holders;
     std::size_t count = 0;

@@ -34,8 +34,8 @@ HolderSearch::HolderSearch(const HolderWorld& world)
     for (std::size_t place = world.machines; place-- > (world.comes_late ? 1U : 0U);) {
       move_machine(first, place, {HolderEvent::Kind::ask, first.term});
       deliver_all(first);
-      // An older or unguarded machine gets its name only after the next heartbeat.
-      if (world.older != place && world.unguarded != place) continue;
+      // An unguarded machine gets its name only after the next heartbeat.
+      if (world.unguarded != place) continue;
       pass(first, true);
       deliver_all(first);
     }
@@ -259,7 +259,6 @@ void HolderSearch::keep_witness(State& state, names::GrantHistory witness) {
 
 void HolderSearch::deliver_all(State& state) {
   for (;;) {
-    check_promises(state);
     std::ranges::sort(state.mail);
     if (state.mail.front() == none) return;
     read(state, std::exchange(state.mail.front(), none));
@@ -310,7 +309,7 @@ HolderSearch::AllocatorStep HolderSearch::computed(const State& state, Index que
       if (world_.claims_failures && claim.is == names::ClaimState::waits) claim.failed = true;
     }
     const Incarnation from{.id = id_of(mail.node, 0), .starts = asked.number >> 32U};
-    allocator.on_request(now, from, asked, names::Transport::own_frame, world_.older == mail.node);
+    allocator.on_request(now, from, asked, names::Transport::own_frame);
   }
   AllocatorStep step;
   std::size_t count = 0;

@@ -145,7 +145,6 @@ class HolderSearch {
   void check_vips(const State& state);
   void check_superseded(const State& state);
   void check_siblings(const State& state);
-  void check_promises(const State& state);
   void check_that_names_get_holders(State state);
   void violate(std::string invariant, std::string what, const State& state);
   void add(const State& state);

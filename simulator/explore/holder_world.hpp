@@ -59,7 +59,7 @@ struct HolderWorld {
   bool is_prompt = false;
   /// The number of time steps per promise. With five, the limit on a grant falls exactly on a step.
   std::uint8_t steps_of_promise = 2;
-  /// The machine that runs protocol version 1, as a node and as the goose.
+  /// The machine that, as the goose, speaks only protocol version 1 and so never limits its grants.
   std::optional<std::uint8_t> older{};
   /// The machine whose virtual IP has no guard, and so lingers if the machine dies.
   std::optional<std::uint8_t> unguarded{};

@@ -43,7 +43,7 @@ JobInvocation::Effects JobInvocation::on_response(Instant now, const JobResponse
   send_at_ = response.verdict == stale ? now : now + retry_delay;
   if (state_.is(State::saving)) {
     if (response.verdict == finished) end(response.why.empty() ? finished : unconfirmed);
-    if (response.verdict == refused) end(unconfirmed);  // An older goose has taken over.
+    if (response.verdict == refused) end(unconfirmed);  // Too few voters support jobs now.
     return advance(now);
   }
   if (request_.now && attempt_ == 0 && response.verdict == running) {
@@ -51,7 +51,7 @@ JobInvocation::Effects JobInvocation::on_response(Instant now, const JobResponse
     return advance(now);
   }
   // If --now has joined an existing run, it returns as this machine's next invocation, for which
-  // J2 starts a new run. That works with a goose of any version (J11).
+  // J2 starts a new run (J11).
   const bool has_joined = response.run != 0 && (!could_create_run || response.verdict != waiting);
   if (request_.now && state_.is(State::joining) && has_joined) {
     request_.invocation ^= 1U;

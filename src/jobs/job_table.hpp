@@ -55,7 +55,7 @@ struct JobRequest {
   std::optional<std::uint8_t> exit_code{};  ///< Set if the attempt has finished.
   Duration lasted{0};                       ///< How long the finished attempt took.
   bool now = false;  ///< The invocation has --now, so it is not a scheduled one.
-  // The notes on a finished attempt (J13), which older versions ignore.
+  // The notes on a finished attempt (J13).
   std::string killed{};       ///< The names of the background processes that had to be killed.
   bool service_down = false;  ///< The job exited with 0, but its service did not keep running.
   // The invocation's node fills in the rest.
@@ -87,7 +87,7 @@ struct JobResponse {
   std::uint64_t run = 0;     ///< The run that the invocation belongs to. 0: none.
   std::uint8_t attempt = 0;  ///< The number of the run's latest attempt.
   std::string why{};         ///< An explanation for people, as a clause. It can be empty.
-  // Older versions omit the remaining members. The first three describe the run for messages.
+  // The remaining members are optional. The first three describe the run for messages.
   std::optional<Duration> age{};  ///< The time since the run's first invocation began.
   std::string address{};          ///< The machine of the latest attempt.
   std::optional<std::uint8_t> exit_code{};

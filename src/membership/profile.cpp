@@ -16,7 +16,7 @@ constexpr std::string_view priority_feature = "priority=";
 constexpr std::string_view watches_feature = "observer";
 constexpr std::string_view cordon_feature = "cordoned";
 constexpr std::string_view frees_vip_feature = "frees_vip";
-/// The features that describe work. Older versions announce only the first two.
+/// The features that describe work. A node without a complete profile announces no hooks.
 constexpr std::string_view command_feature = "command";
 constexpr std::string_view hook_features = "on_";
 

@@ -35,8 +35,7 @@ struct Profile {
   /// configuration records a cordon by node id. The node also announces the cordon itself, so that
   /// it stays cordoned if it rejoins under a new id.
   bool is_cordoned = false;
-  /// False if the node runs an old version that announces only its command and virtual IPs, but not
-  /// its priority or hooks.
+  /// False if the node announces no priority, like the Python example. Its hooks are then unknown.
   bool is_complete = true;
   /// True if the node's machine releases its virtual IPs when the lease expires, even if the node
   /// is dead or frozen.
@@ -95,8 +94,8 @@ void refresh_profiles(Profiles& profiles, const Raft& raft);
                                                 const Profiles& profiles);
 
 /// The ranking that a follower passes to its core in a Preference event. It equals succession_of(),
-/// but is empty if any voter runs an old version that does not support this order, because voters
-/// that disagreed on the order would split the vote.
+/// but is empty if any voter has an incomplete profile and so does not follow this order, because
+/// voters that disagreed on the order would split the vote.
 [[nodiscard]] std::vector<NodeId> preferred_by_follower(const Configuration& config,
                                                         const Profiles& profiles);
 

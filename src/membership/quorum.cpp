@@ -201,7 +201,7 @@ std::vector<const Member*> Quorum::newcomers() const {
     const bool is_welcome = !is_voter(id) && !is_removed(id) && !is_being_removed(id) &&
                             !seen.observer_only && !seen.member.address.empty();
     if (!is_prompt || !is_welcome || id == leader_view_.leader) continue;
-    // A node that runs an older version never receives a configuration that lists disabled
+    // A node with only protocol version 1 never receives a configuration that lists disabled
     // services, so as a voter it could not acknowledge one.
     if (!config_.disabled.empty() && !seen.has_current_config) continue;
     if (is_taken(seen.member.address)) continue;

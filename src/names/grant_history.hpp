@@ -17,7 +17,7 @@ namespace duckduckgoose::names {
 class GrantHistory {
  public:
   /// Records a heartbeat that this node has acknowledged. The resulting promise binds this node
-  /// until `promised_until`. A heartbeat from an older goose counts as `cautious` (rule N15).
+  /// until `promised_until`. A heartbeat in protocol version 1 counts as `cautious` (rule N15).
   /// `is_outdated`: this node already has a newer configuration than the heartbeat.
   void on_heartbeat(Term term, Round round, bool cautious, Instant promised_until,
                     bool is_outdated = false);

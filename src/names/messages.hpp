@@ -54,9 +54,9 @@
 /// Operator actions: a shorter promise is phased in through NameAllocator::next_promise(), and
 /// NameAllocator::move() moves a name. The NameAgent handles holds and cordons.
 ///
-/// A goose running an older version does not recognise the frame types used for names, and responds
-/// with Unsupported. The node then attaches its requests only to heartbeat acknowledgements, where
-/// that goose ignores them.
+/// A goose without services, such as the Python example, does not recognise the frame types used
+/// for names, and responds with Unsupported. The node then attaches its requests only to heartbeat
+/// acknowledgements, where that goose ignores them.
 ///
 /// When the goose changes or restarts, its NameAllocator is discarded, and all nodes claim their
 /// names again from the next goose's allocator.

@@ -73,7 +73,7 @@ struct NodeHello {
   NodeId id{};  ///< The sending node's ID.
   /// A sentence on why the node rejects this runner. None: the runner is accepted.
   std::optional<std::string> refused{};
-  bool delays = false;    ///< The node supports takeover delays. Older versions ignore them.
+  bool delays = false;    ///< The node supports takeover delays.
   bool jobs = false;      ///< The node supports scheduled jobs.
   bool notices = false;   ///< The node sends RunnerNotices.
   bool holds = false;     ///< The node accepts HoldRequests on this connection.
@@ -112,7 +112,7 @@ struct RunnerRequest {
 
 /// The state of a service on one machine.
 enum class ServiceState : std::uint8_t {
-  unknown,  ///< The runner is an older version that does not report its state.
+  unknown,  ///< The runner sends no reports, like examples/library/wait.js.
   waiting,  ///< The machine is a spare, ready to take over the service.
   // In the next four states, this is the active machine.
   starting,

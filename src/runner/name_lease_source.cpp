@@ -101,13 +101,11 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
                                   ", which is incompatible with this runner; restart the runner"});
   }
   node_hello_ = hello;
-  notice_ = {.has_goose = !hello.notices};  // an older node would never say that it has one
+  notice_ = {.has_goose = !hello.notices};  // such a node would never say that it has one
   last_report_ = {};                        // this run of the node has not received a report yet
   refusal_ = hello.refused.value_or("");
   if (refusal_.empty() && hello_.delay > Duration{0} && !hello.delays) {
-    refusal_ =
-        "the node is running an older version that ignores DUCK_TAKEOVER_DELAY; restart the node "
-        "to upgrade it";
+    refusal_ = "the node does not support DUCK_TAKEOVER_DELAY; upgrade the node and restart it";
   }
   if (refusal_.empty()) {
     send_request();
@@ -368,7 +366,7 @@ std::string NameLeaseSource::end_cause(ReleaseReason why) const {
     case ReleaseReason::dead:
       break;
   }
-  // An older node does not distinguish the two cases.
+  // A node that sends no notices does not distinguish the two cases.
   return settings_.name +
          (standing_.is_disabled ? " has been disabled" : " is moving or has been disabled");
 }

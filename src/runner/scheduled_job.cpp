@@ -71,8 +71,8 @@ void ScheduledJob::on_hello(const names::NodeHello& hello) {
     return apply_effects(invocation_.on_connected(net::Loop::now()));
   }
   last_response_.why =
-      hello.refused.value_or(fmt::format("the local node runs an older version that does not "
-                                         "support {}; restart the node to upgrade it",
+      hello.refused.value_or(fmt::format("the local node does not support {}; upgrade the node "
+                                         "and restart it",
                                          hello.jobs ? "--name for jobs" : "jobs"));
   node_.disconnect_for(LocalNodeConnection::backoff_max);
   if (invocation_.state() == Invocation::State::saving)

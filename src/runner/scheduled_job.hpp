@@ -54,7 +54,7 @@ class ScheduledJob {
   Invocation invocation_;
   LocalNodeConnection node_;
   std::optional<ServiceHold> hold_;  ///< None: the job is not tied to a service.
-  bool is_node_unusable_ = false;    ///< The last node was too old, or rejected this user.
+  bool is_node_unusable_ = false;    ///< The last node had no jobs, or rejected this user.
   bool awaits_service_ = false;  ///< The node has connected, but has not said where the service is.
   jobs::JobResponse last_response_;  ///< The last response.
   /// What the user at the terminal was last told about, if anything.

@@ -16,7 +16,7 @@ namespace {
 
 /// systemd applies drop-in files in the order of their names.
 constexpr std::string_view drop_in_prefix = "zz-duckduckgoose-";
-/// The last arguments of the guard and the recorder. Older releases ignore these arguments.
+/// The last arguments of the guard and the recorder.
 constexpr std::string_view guard_mark = "unit-guard";
 constexpr std::string_view recorder_mark = "--record-stop";
 

@@ -14,8 +14,8 @@
 /// - for a oneshot unit, the recorder, a last ExecStop= and ExecStopPost= that checks the real exit
 ///   codes of the unit's own ExecStop= commands.
 ///
-/// Both commands are also valid in older releases, because the binary might be downgraded while
-/// systemd keeps the file. Nothing here performs I/O.
+/// Both commands must also be valid in the previous release, because the binary might be downgraded
+/// while systemd keeps the file. Nothing here performs I/O.
 namespace duckduckgoose::systemd {
 
 /// The guard's arguments for the service `name`.

@@ -86,7 +86,7 @@ std::vector<std::string> services_to_ask(const std::string& name) {
   return services;
 }
 
-/// The fallback for a runner without a start socket, such as a runner from an older release.
+/// The fallback for a runner that could not open its start socket.
 bool does_node_permit_start(const std::string& name) {
   const std::string command =
       fmt::format("exec {} only -E 1 --name {} -- true",

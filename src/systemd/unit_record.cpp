@@ -40,7 +40,6 @@ os::RunDirectory::Result record_units(const std::string& name, std::span<const U
     print_if_failed(directory.remove(os::RunDirectory::failed_stop));
   }
   if (units.empty()) return directory.remove(os::RunDirectory::cgroups_file);
-  // Older releases read the whole file as one path, so there is no trailing newline.
   std::string text;
   for (const Unit& it : units | std::views::reverse)
     text += (text.empty() ? "" : "\n") + it.cgroup_argument();

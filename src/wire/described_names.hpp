@@ -58,7 +58,7 @@ static_assert(json::arity<names::RenewRequest>() == 4);
   return R"(exactly one of the keys "as" and "list" must be present)";
 }
 
-/// A claim with `last_resort` set is sent with the state `over`, because an older node ignores the
+/// A claim with `last_resort` set is sent with the state `over`, because a node might ignore the
 /// key `last_resort` and would mistake a machine that reports `waits` for an ordinary spare.
 [[nodiscard]] constexpr names::ClaimState state_to_send(names::ClaimState is, bool last_resort) {
   return last_resort && is == names::ClaimState::waits ? names::ClaimState::over : is;

@@ -38,7 +38,7 @@ struct PastTenure {
   WallTime from{};  ///< When the tenure began, by the observing node's wall clock.
   /// When the tenure ended, by the observing node's wall clock. None: it did not see the end.
   std::optional<WallTime> until{};
-  /// The tenure's duration so far, by a monotonic clock. None: an older version recorded it.
+  /// The tenure's duration so far, by a monotonic clock. None: the stored entry lacks it.
   std::optional<std::uint64_t> lasted_ms{};
   /// How long the cluster had no goose before this tenure. None: the gap is unknown.
   std::optional<std::uint64_t> gap_ms{};
@@ -93,7 +93,7 @@ struct History {
   ClusterId cluster_id{};
   std::vector<PastTenure> tenures{};  ///< The tenures of the cluster's geese, newest first.
   /// The node's wall clock at the time of the response, for the client to compare with its own.
-  /// None in the file on disk, and in responses from older versions.
+  /// None in the file on disk.
   std::optional<WallTime> now{};
   /// The history of each service. Set only in the file on disk, in responses to other nodes, and
   /// for GET /history?names.

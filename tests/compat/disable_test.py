@@ -8,16 +8,16 @@ from tests.support.release_fixture import NOW, PREVIOUS, ReleasesTest
 from tests.support.runner_fixture import RunnersTest
 
 
-class OlderNodes(ReleasesTest, RunnersTest):
-    def test_an_older_voter_prevents_disable_even_while_it_is_down(self):
-        first, _, older = self.cluster_of(NOW, NOW, PREVIOUS, promise=harness.PROMISE)
+class Version1Nodes(ReleasesTest, RunnersTest):
+    def test_a_version_1_voter_prevents_disable_even_while_it_is_down(self):
+        first, _, version_1 = self.cluster_of(NOW, NOW, PREVIOUS, promise=harness.PROMISE)
         self.run_at(first.port)
         self.started()
-        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
-        older.kill()
-        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
+        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", version_1.address)
+        version_1.kill()
+        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", version_1.address)
 
-    def test_an_older_voter_that_missed_a_disable_does_not_add_fault_tolerance(self):
+    def test_a_version_1_voter_that_missed_a_disable_does_not_add_fault_tolerance(self):
         first, second, late = self.cluster_of(NOW, NOW, NOW, promise=harness.PROMISE)
         self.run_at(first.port)
         self.started()
@@ -32,17 +32,17 @@ class OlderNodes(ReleasesTest, RunnersTest):
         self.assertEqual(second.command("enable", self.name)[0], 0)
         harness.until("the cluster tolerates one failure", lambda: first.status()["tolerates"] == 1)
 
-    def test_an_older_observer_prevents_disable_while_it_has_a_runner(self):
+    def test_a_version_1_observer_prevents_disable_while_it_has_a_runner(self):
         first = self.first_for_services()
         self.run_at(first.port)
         self.started()
-        older = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
-        self.run_at(older.port)
+        version_1 = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
+        self.run_at(version_1.port)
         harness.until("the goose lists two machines for the service",
                       lambda: len(self.ask(first, "/names")["names"][0]["machines"]) == 2)
-        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
+        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", version_1.address)
 
-    def test_an_older_node_cannot_join_or_get_config_updates_while_a_service_is_disabled(self):
+    def test_a_version_1_node_cannot_join_or_get_updates_while_a_service_is_disabled(self):
         first, observer = self.first_for_services(), self.machine(PREVIOUS)
         self.run_at(first.port)
         self.started()

@@ -196,10 +196,7 @@ class Guard(AddressTest):
         saved = text_of(f"{NFT} list ruleset")
         self.assertNotIn('"net0"', saved)
         nft(saved, "unshare --net nft")
-        old = f"""table netdev duckduckgoose_{SHARED[0]} {{ chain in {{
-                  type filter hook ingress device net0 priority 10
-                  ip daddr {SHARED[0]} drop; }}; }}"""
-        nft("flush ruleset\n" + saved.replace("in_", "in_9") + old)
+        nft("flush ruleset\n" + saved.replace("in_", "in_9"))
         harness.until("the restored firewall rules are gone",
                       lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
         self.assert_closes(host, [(it, "net0") for it in SHARED])

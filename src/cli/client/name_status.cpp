@@ -104,7 +104,7 @@ Table::Row row_of(const wire::ServiceStatus& service, bool shows_addresses) {
 std::string state_text(const wire::NameStatus& status) {
   const names::ServiceState state = status.state.value_or(names::ServiceState::unknown);
   if (state == names::ServiceState::unknown) {
-    return "its state is unknown because a runner or node is running an older version";
+    return "its state is unknown because the program that holds it sends no reports";
   }
   return "it is " + std::string{wire::enum_name(state)} +
          (status.vips.empty() ? "" : " (virtual IP " + joined(status.vips) + ")") +

@@ -7,7 +7,7 @@
 namespace duckduckgoose::cli {
 namespace {
 
-/// An older goose does not say which observers it could promote, so any of them is assumed to do.
+/// If the status does not say which observers could be promoted, any of them is assumed to do.
 bool has_promotable_observer(const wire::Status& status) {
   const auto promotable =
       status.diagnostics ? status.diagnostics->promotable_observers : std::nullopt;

@@ -29,7 +29,7 @@ struct Value {
 
 Value::Doubt doubt_in(const wire::PastTenure& tenure, std::string_view key) {
   if (tenure.is_estimate(key)) return Value::Doubt::guess;
-  // Older versions did not mark their estimates.
+  // A stored tenure without `lasted_ms` does not mark its estimates either.
   return tenure.lasted_ms ? Value::Doubt::none : Value::Doubt::old_program;
 }
 
@@ -102,7 +102,7 @@ wire::PastTenure merged_tenure(Views views) {
   return tenure;
 }
 
-/// Estimates the gap if all nodes were down between the two tenures and run an older version.
+/// Estimates the gap if all nodes were down between the two tenures, and none has stored it.
 void fill_gap(const wire::PastTenure& tenure, wire::PastTenure& next) {
   if (next.gap_ms || !tenure.until || *tenure.until > next.from) return;
   next.gap_ms = static_cast<std::uint64_t>((next.from - *tenure.until) / milliseconds{1});

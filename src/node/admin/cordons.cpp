@@ -143,7 +143,7 @@ void Cordons::request_cordon(NodeId id, bool is_cordoned, OnResult on_result) {
   const auto answer = std::make_shared<OnResult>(std::move(on_result));
   const auto refuse = [name, answer, is_cordoned,
                        votes = engine_.config().has(id)](std::string_view why) {
-    // A witness that runs an older version cannot store the cordon.
+    // A witness does not need the cordon in order to stay a duck.
     if (votes) return (*answer)(cordon_of_witness(name, is_cordoned));
     (*answer)(conflict(
         "unreachable",
@@ -152,7 +152,7 @@ void Cordons::request_cordon(NodeId id, bool is_cordoned, OnResult on_result) {
   const auto on_reply = [answer, refuse](std::optional<wire::Reply> reply) {
     if (!reply) return refuse("the connection to it was lost; try again.");
     Result result = result_from(*std::move(reply));
-    // The node runs a version without cordons, or has become a voter in the meantime.
+    // The node does not support cordons, or has become a voter in the meantime.
     if (is_not_goose(result))
       return refuse("it did not accept the request; check whether it needs an upgrade.");
     (*answer)(std::move(result));

@@ -81,7 +81,6 @@ wire::Diagnostics diagnostics_of(const StatusInputs& inputs) {
   diagnostics.disk_full = os::is_disk_full(inputs.context.directory.path());
   for (const auto& [name, runner] : inputs.local.local_runners()) {
     diagnostics.runners.push_back(runner.at(net::Loop::now()));
-    // Older versions of `status --all` read only this list.
     if (inputs.local.needs_attention(runner.status)) diagnostics.troubled_services.push_back(name);
   }
   for (const DisabledName& it : config.disabled) diagnostics.disabled.push_back(it.name);

@@ -75,7 +75,8 @@ void StatusRelay::finish(std::uint64_t number, std::optional<wire::Reply> reply)
   Result result = reply ? result_from(*std::move(reply))
                         : unavailable("unreachable", "The node did not respond.");
   if (is_not_goose(result) || is_unknown_request(result)) {
-    result = unavailable("older_node", "The node runs an older version; query it directly.");
+    result =
+        unavailable("older_node", "The node does not support this request; query it directly.");
   }
   entry.mapped().responder.answer(response_of(std::move(result)));
 }

@@ -121,7 +121,7 @@ void JobCoordinator::resume() {
 
 std::string JobCoordinator::why_refused(const std::optional<jobs::JobRequest>& request) {
   if (!has_quorum([](const Voter& it) { return !it.is_too_old; }))
-    return "too many voters run an older version that does not support jobs; upgrade them";
+    return "too many voters do not support jobs; upgrade or replace them";
   if (!request || request->run != 0) return {};  // A run that has begun is allowed to finish.
   if (auto why = why_promise_is_too_long("jobs", engine_.config().promise)) return *std::move(why);
   if (granter_.is_service(request->name))

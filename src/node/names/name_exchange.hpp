@@ -62,9 +62,9 @@ class NameExchange {
   NameGranter granter_;
   GrantBriefing briefing_{context_, engine_, peers_};
   NodeState last_state_;  ///< The state at the last update().
-  /// The last goose that did not understand a request about names because it runs an older version.
-  /// It is not sent any more such frames.
-  std::optional<Incarnation> outdated_goose_;
+  /// The last goose that did not understand a request about names. It is not sent any more such
+  /// frames.
+  std::optional<Incarnation> nameless_goose_;
   net::Timer timer_;  ///< Calls update() at the agent's or the allocator's next deadline.
 };
 

@@ -46,7 +46,7 @@ void RunnerSync::start_over() {
   if (had_runners_) on_change();
 }
 
-/// A goose that runs an older version refuses the call. The update is still treated as delivered.
+/// A goose without services refuses the call. The update is still treated as delivered.
 void RunnerSync::send() {
   timer_.cancel();
   const auto goose = engine_.leadership().leader;

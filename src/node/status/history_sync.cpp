@@ -20,7 +20,7 @@ constexpr std::string_view tenures_after = "/history?after=";
 /// The target to which the goose posts the turns of each name.
 constexpr std::string_view turns_target = "/history";
 
-/// Calls `on_history` if the node replies with a history. Older versions do not support the call.
+/// Calls `on_history` if the node replies with a history. Not every implementation does.
 void get_history_of(Peers& peers, NodeId node, std::string target,
                     const std::function<void(wire::History)>& on_history) {
   const auto on_reply = [on_history](const std::optional<wire::Reply>& reply) {

@@ -162,7 +162,8 @@ std::string too_old_text(const StatusInputs& inputs) {
   }
   if (too_old.empty()) return {};
   return "; upgrade " + inputs.names.names_of(too_old) +
-         ", because voters on an older version add no fault tolerance while a service is disabled";
+         ", because voters with protocol version 1 add no fault tolerance while a service is "
+         "disabled";
 }
 
 std::string too_slow_text(const wire::Status& status) {

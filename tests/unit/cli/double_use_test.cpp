@@ -41,8 +41,6 @@ TEST(Findings, list_a_unit_or_vip_shared_by_two_services_first) {
   EXPECT_THAT(first_with(unit_runner("pg", starting, "vip=10.0.0.7"),
                          unit_runner("db", running, "vip=10.0.0.7")),
               StartsWith("name_twice: c:4001 is using the virtual IP 10.0.0.7"));
-  EXPECT_THAT(first_with(unit_runner("pg", running, "unit=1111"), db), StartsWith("name_twice"))
-      << "expected a conflict based on the unit hash, because an older runner lists no units";
   EXPECT_THAT(first_with(unit_runner("pg", running, "unit=1111", {"nginx.service"}), db),
               ::testing::Not(StartsWith("name_")))
       << "expected no conflict, because the listed units differ even though their hashes match";

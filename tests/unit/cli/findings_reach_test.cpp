@@ -280,7 +280,6 @@ TEST(Reach, cordon_that_leaves_a_service_down_or_without_a_spare_is_reported) {
 }
 
 // The versions of two builds of one release differ only in the build time after the plus sign.
-// Older binaries do not report a build time.
 TEST(Version, is_older_if_its_build_time_is_earlier_or_missing) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) it.status->version = "0.1.0+20261223.145539";
@@ -300,11 +299,11 @@ TEST(Reach, pair_is_reported_only_if_new_connections_fail_in_both_directions) {
   results.pairs[0][1].result = wire::Reach{.reached = true};
   EXPECT_THAT(told(results), IsEmpty());
   EXPECT_THAT(collect_notes(results), IsEmpty());
-  results.pairs[0][1] = {.from = "c:4001", .is_too_old = true};
+  results.pairs[0][1] = {.from = "c:4001"};
   EXPECT_THAT(told(results), IsEmpty());
-  EXPECT_THAT(
-      collect_notes(results),
-      ElementsAre(testing::Field(&wire::Finding::what, testing::StartsWith("c:4001 is too old"))));
+  EXPECT_THAT(collect_notes(results),
+              ElementsAre(testing::Field(&wire::Finding::what,
+                                         testing::StartsWith("c:4001 did not complete a test"))));
 }
 
 TEST(Reach, address_that_a_machine_lacks_is_a_note_unless_the_node_is_behind_nat) {

@@ -83,6 +83,7 @@ const std::vector<Trouble> troubles{
      [](auto& of_a, auto& of_b, auto& of_c) {
        for (auto* it : {&of_a, &of_b, &of_c}) {
          no_goose(*it, "no_majority", "2 of 3 voters unreachable: d (refused), e (no answer)");
+         it->cause_parts = {.summary = "2 of 3 voters unreachable"};
        }
      },
      "no_goose: a:4001 sees no goose: 2 of 3 voters unreachable"},
@@ -91,6 +92,8 @@ const std::vector<Trouble> troubles{
        for (auto* it : {&of_a, &of_b, &of_c}) {
          no_goose(*it, "no_majority",
                   "2 of 3 voters unreachable: d (refused); if they never come back, do this");
+         it->cause_parts = {.summary =
+                                "2 of 3 voters unreachable; if they never come back, do this"};
        }
      },
      "no_goose: a:4001 sees no goose: 2 of 3 voters unreachable; if they never come back, do "
@@ -146,13 +149,14 @@ const std::vector<Trouble> troubles{
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.healthy = false;
        of_c.cause = "a:4001 died; this node stays a duck, because its on-goose hook fails";
+       of_c.cause_parts = {.own = "this node stays a duck, because its on-goose hook fails"};
      },
      "unhealthy: c:4001 is unhealthy: this node stays a duck, because its on-goose hook "
      "fails [on c] $ journalctl -u duckduckgoose -n 30"},
     {"unhealthy_hook",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        of_c.healthy = false;
-       of_c.cause = "the on-duck hook of this node failed";
+       of_c.cause_parts = {.own = "the on-duck hook of this node failed"};
      },
      "unhealthy: c:4001 is unhealthy: the on-duck hook of this node failed [on c] $ "
      "journalctl -u duckduckgoose -n 30"},
@@ -200,8 +204,6 @@ TEST(Findings, are_empty_for_a_healthy_cluster) {
   results.nodes[0].status->lease_slack_ms = 0;  // node a used to be the goose
   results.nodes[2].status->members[2].cordoned = true;
   EXPECT_THAT(texts_in(results), IsEmpty()) << "expected no findings, because node a can take over";
-  results.nodes[2].status->fingerprints.reset();  // older versions do not report this field
-  EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 TEST(Findings, say_how_to_start_a_stopped_node) {
@@ -304,20 +306,19 @@ TEST(Findings, report_a_node_with_a_different_secret_only_once) {
 
 TEST(Findings, report_slow_disks_machines_and_networks) {
   ProbeResults results = test::three_nodes();
-  results.nodes[0].diagnostics.saves = {.all = 9, .slow = 3};
+  results.nodes[0].diagnostics.recent_writes = {.all = 9, .slow = 3};
   results.nodes[1].diagnostics.round_trips = {{a, 99ms}, {c, 250ms}};
-  results.nodes[2].diagnostics.timers = {.all = 20, .slow = 2};
+  results.nodes[2].diagnostics.recent_timers = {.all = 20, .slow = 2};
   EXPECT_THAT(
       texts_in(results),
-      ElementsAre(
-          "slow_disk: a:4001 has a slow disk: since the node started, 3 of 9 writes took more "
-          "than 100 ms $ duckduckgoose cordon a:4001",
-          testing::StartsWith("slow_answers: c:4001 took 250 ms to respond to the goose"),
-          "busy: c:4001 is on an overloaded machine: since the node started, 2 of 20 internal "
-          "timers were delayed by more than 100 ms $ duckduckgoose cordon c:4001"));
-  results.nodes[0].diagnostics.saves = {.all = 9, .slow = 1};
+      ElementsAre("slow_disk: a:4001 has a slow disk: 3 of 9 recent writes took more "
+                  "than 100 ms $ duckduckgoose cordon a:4001",
+                  testing::StartsWith("slow_answers: c:4001 took 250 ms to respond to the goose"),
+                  "busy: c:4001 is on an overloaded machine: in the last 15 s, 2 of 20 internal "
+                  "timers were delayed by more than 100 ms $ duckduckgoose cordon c:4001"));
+  results.nodes[0].diagnostics.recent_writes = {.all = 9, .slow = 1};
   results.nodes[1].diagnostics.round_trips.clear();
-  results.nodes[2].diagnostics.timers = {.all = 21, .slow = 2};
+  results.nodes[2].diagnostics.recent_timers = {.all = 21, .slow = 2};
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
@@ -388,18 +389,17 @@ TEST(Findings, report_a_machine_that_cannot_run_a_service) {
                                              "duckduckgoose status --name mail b:4001"));
 }
 
-TEST(Findings, report_each_node_that_would_ignore_a_takeover_delay) {
+TEST(Findings, report_a_client_that_would_ignore_a_takeover_delay) {
   ProbeResults results = test::three_nodes();
-  for (ProbedNode& it : results.nodes) it.diagnostics.delays = true;
   results.nodes[0].diagnostics.runners = {{.name = "db",
                                            .state = names::ServiceState::running,
-                                           .fingerprints = {"delay=20s", "kind=unit"}}};
+                                           .fingerprints = {"delay=20s", "kind=unit"},
+                                           .delay = 20s}};
   EXPECT_THAT(texts_in(results), IsEmpty());
-  results.nodes[2].diagnostics.delays = false;
-  EXPECT_THAT(
-      texts_in(results),
-      ElementsAre("name_differs: c:4001 runs an older version that ignores DUCK_TAKEOVER_DELAY, so "
-                  "db might run on two machines at the same time; upgrade the node"));
+  results.nodes[2].diagnostics.runners = {{.name = "db"}};
+  EXPECT_THAT(texts_in(results),
+              ElementsAre(testing::StartsWith("name_differs: c:4001 has a runner for db that sends "
+                                              "no reports and ignores DUCK_TAKEOVER_DELAY")));
 }
 
 // An operator ran `recover` on c, although a and b were still up.

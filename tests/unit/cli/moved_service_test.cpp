@@ -170,7 +170,7 @@ TEST_F(PlannedMove, fails_for_as_long_as_a_virtual_ip_is_unusable) {
   status.state_ms = 1000;
   EXPECT_EQ(see(status), "open: web failed on n2: no route");
   status.vip_unusable.clear();
-  status.link_down = true;  // An older node reports only this.
+  status.link_down = true;
   EXPECT_EQ(see(status), "open: web failed on n2: the link for its virtual IP is down");
   EXPECT_EQ(see(on(2, State::starting)), "open");
 }

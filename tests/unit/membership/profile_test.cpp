@@ -82,8 +82,8 @@ TEST(Address, might_outlast_the_lease_unless_every_other_node_frees_its_vip_in_t
       << "expected n3's VIP to count, even though n3 is no longer a voter";
 }
 
-// An older version does not announce its hooks, but might have them. An upgrade must not change the
-// voters.
+// A node without a priority announces no hooks, but might have them. Its arrival must not change
+// the voters.
 TEST(Work, of_an_older_version_is_assumed_to_include_all_hooks) {
   const Profile older = parse_profile({"vip=10.0.0.5", "command"}, "");
   EXPECT_TRUE(can_do(older, {"command", "on_goose", "vip=10.0.0.5"}));
@@ -156,7 +156,7 @@ TEST(Succession, ranks_voters_by_ability_to_run_the_workload_and_then_by_priorit
   profiles.at(NodeId{5}).is_complete = false;
   EXPECT_THAT(numbers(succession_of(config, profiles)), ElementsAre(3, 4, 2, 1, 5));
   EXPECT_THAT(numbers(preferred_by_follower(config, profiles)), ElementsAre())
-      << "expected no ranking, because n5 runs an older version that does not support it";
+      << "expected no ranking, because n5 does not support it";
 }
 
 TEST(Succession, is_empty_if_all_voters_rank_equally) {

@@ -182,8 +182,6 @@ TEST_F(ThreeNodes, report_and_persist_the_history_of_tenures) {
   }
 }
 
-// An older goose lacks the `unknown_request` problem type, so its response is recognised by the
-// error text instead.
 TEST(Result, shows_when_the_goose_does_not_support_a_request) {
   const auto is_unknown = [](const std::string& type, const std::string& detail) {
     const wire::Problem problem{.type = type, .status = 404, .detail = detail};
@@ -193,7 +191,6 @@ TEST(Result, shows_when_the_goose_does_not_support_a_request) {
   EXPECT_TRUE(is_unknown_request(unknown_request("GET")));
   EXPECT_FALSE(is_unknown("unknown_node", "No node has the ID or address n9."));
   EXPECT_TRUE(is_unknown("unknown_request", "In other words."));
-  EXPECT_TRUE(is_unknown("unknown_node", "The goose takes no GET of this path."));
 }
 
 TEST(Api, answers_health_probes_before_the_node_has_joined_a_cluster) {

@@ -81,7 +81,7 @@ TEST_F(DeadRunner, loses_its_service_if_the_on_duck_hook_fails) {
   next.end();
   cluster.run_for(10s);
   EXPECT_FALSE(other->has_name());
-  next.report("the on-duck hook fails");
+  next.send(names::Report{.trouble = "the on-duck hook fails", .on_duck_failure = "exit code 2"});
   EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
 }
 

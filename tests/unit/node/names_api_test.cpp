@@ -272,7 +272,7 @@ TEST_F(SharedNames, status_reports_an_unresponsive_holder_until_a_spare_takes_ov
   EXPECT_EQ(status("a", "mail").goose->id, cluster["c"].id());
 }
 
-// An older goose accepts a longer promise even if the cluster has services.
+// A stored configuration can have a longer promise even if the cluster has services.
 TEST_F(SharedNames, are_not_granted_if_the_promise_is_too_long_and_status_says_why) {
   ASSERT_EQ(code("a", "POST", "/settings", R"({"promise_ms":6000})"), 200U);
   NameRunner runner{cluster, "b", "mail"};

@@ -43,7 +43,7 @@ TEST_F(ChangingDisk, slow_start_is_forgotten_except_in_the_totals) {
   cluster.world().faults.save_time = 120ms;
   cluster.found({"a"}, 1);
   const wire::Diagnostics young = diagnostics_after(5s, 120ms);
-  EXPECT_GE(young.recent_writes.value().slow, 2U);
+  EXPECT_GE(young.recent_writes.slow, 2U);
   const wire::Diagnostics old = diagnostics_after(8min, 1ms);
   EXPECT_EQ(old.recent_writes, (wire::SlowEventCounts{.all = 8, .slow = 0}));
   EXPECT_EQ(old.saves, young.saves);
@@ -51,7 +51,7 @@ TEST_F(ChangingDisk, slow_start_is_forgotten_except_in_the_totals) {
 
 TEST_F(ChangingDisk, slowness_is_noticed_although_the_node_is_idle) {
   cluster.found({"a"}, 1);
-  EXPECT_EQ(diagnostics_after(8min + 30s, 30ms).recent_writes.value().slow, 0U);
+  EXPECT_EQ(diagnostics_after(8min + 30s, 30ms).recent_writes.slow, 0U);
   const wire::Diagnostics slow = diagnostics_after(2min, 120ms);
   EXPECT_EQ(slow.recent_writes, (wire::SlowEventCounts{.all = 8, .slow = 2}));
   EXPECT_EQ(slow.saves.slow, 0U);

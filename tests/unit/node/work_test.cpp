@@ -183,7 +183,7 @@ TEST_F(WorkOfGoose, is_reported_and_then_moved_if_its_command_keeps_crashing_lat
   cluster.run_for(20s);
   const wire::Status status = cluster.status(0);
   EXPECT_FALSE(status.healthy);
-  EXPECT_EQ(wire::cause_parts_of(status).own,
+  EXPECT_EQ(status.cause_parts.value().own,
             "the program keeps crashing (its command failed with exit code 1 after 30 s)");
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 11s));
   EXPECT_TRUE(cluster.status(0).healthy);

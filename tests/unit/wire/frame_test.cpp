@@ -150,8 +150,8 @@ TEST(Frame, service_renewals_omit_default_values) {
             R"({"name":"web","token":1795478400127005,"late":true}],"end":["mail"]})");
 }
 
-// An older goose ignores the `last_resort` key, and rejects the whole frame if a claim in the state
-// `over` has no token.
+// Another goose might ignore the `last_resort` key, and rejects the whole frame if a claim in the
+// state `over` has no token.
 TEST(Frame, last_resort_claim_is_encoded_with_state_over_and_token_0_for_older_nodes) {
   const names::RenewRequest request{
       .number = 1, .term = Term{7}, .list = {{.name = "web", .last_resort = true}}};

@@ -132,16 +132,9 @@ TEST(RunnerUpdate, writes_and_reads_the_fingerprints_under_the_released_key) {
   EXPECT_EQ(parse_runner_update(json), update);
 }
 
-TEST(Status, derives_the_cause_parts_from_the_message_if_an_older_node_omits_them) {
-  Status status{.cause = "2 of 3 voters unreachable: b (refused), c (refused); if they never come",
-                .cause_code = "no_majority"};
-  EXPECT_EQ(cause_parts_of(status),
-            CauseParts{.summary = "2 of 3 voters unreachable; if they never come"});
-  status = {.cause = "a handed over to b; this node stays a duck", .cause_code = "handover"};
-  EXPECT_EQ(cause_parts_of(status).own, "this node stays a duck");
-  status.id = first;
-  status.cause_parts = {.summary = "in short", .own = "other words"};
-  EXPECT_EQ(cause_parts_of(*parse_status(to_json(status))), status.cause_parts);
+TEST(Status, keeps_its_cause_parts) {
+  const Status status{.id = first, .cause_parts = {{.summary = "in short", .own = "other words"}}};
+  EXPECT_EQ(parse_status(to_json(status))->cause_parts, status.cause_parts);
 }
 
 TEST(Status, ignores_unknown_keys_and_enum_values_from_a_newer_version) {
@@ -210,21 +203,11 @@ TEST(Members, leave_out_unknown_values) {
 }
 
 TEST(Members, report_a_secret_mismatch_with_a_trouble_code) {
-  MemberStatus member{.id = NodeId{1}, .trouble = "any words", .trouble_code = "other_secret"};
+  const MemberStatus member{
+      .id = NodeId{1}, .trouble = "any words", .trouble_code = "other_secret"};
   const std::string json = to_json(MembersPage{.members = {member}});
   EXPECT_TRUE(json.contains(R"("trouble":"any words","trouble_code":"other_secret")")) << json;
-  EXPECT_TRUE(has_other_secret(parse_members(json)->members.at(0)));
-  member.trouble = "b:1 shows a certificate of another secret";
-  member.trouble_code = "of_a_newer_program";
-  EXPECT_FALSE(has_other_secret(member));
-}
-
-TEST(Members, secret_mismatch_is_detected_from_the_message_of_an_older_node) {
-  EXPECT_TRUE(has_other_secret({.trouble = "b:1 shows a certificate of another secret"}));
-  EXPECT_TRUE(
-      has_other_secret({.trouble = "b:1 does not trust the first line of our secret file"}));
-  EXPECT_FALSE(has_other_secret({.trouble = "refused"}));
-  EXPECT_FALSE(has_other_secret({}));
+  EXPECT_EQ(parse_members(json)->members.at(0).trouble_code, other_secret_code);
 }
 
 TEST(Done, reports_whether_the_change_has_taken_effect) {

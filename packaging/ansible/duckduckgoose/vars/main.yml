@@ -24,7 +24,6 @@ _ddg_format: "{{ duckduckgoose_package | splitext | last }}"
 _ddg_package: /var/cache/duckduckgoose{{ _ddg_format }}
 _ddg_commands:
   .deb:
-    version: dpkg-deb --field {{ _ddg_package }} Version
     is_installed: >-
       test "$(dpkg-query --show --showformat='${db:Status-Status} ${Version}' duckduckgoose)"
       = "installed $(dpkg-deb --field {{ _ddg_package }} Version)"
@@ -32,7 +31,6 @@ _ddg_commands:
       apt-get install --yes --no-remove -o DPkg::Lock::Timeout={{ duckduckgoose_timeout }}
       -o Dpkg::Options::=--force-confold {{ '--allow-downgrades' if duckduckgoose_allow_downgrade | bool else '' }}
   .rpm:
-    version: rpm --query --queryformat '%{VERSION}' --package {{ _ddg_package }}
     is_installed: test "$(rpm --query duckduckgoose)" = "$(rpm --query --package {{ _ddg_package }})"
     install: >-
       rpm --upgrade {{ '--nosignature' if duckduckgoose_allow_unsigned | bool else '' }}

@@ -37,8 +37,8 @@ async function readServices() {
 const isListFresh = () => listing.token === state.token
   && Date.now() - listing.came < 3 * servicesEvery && Date.now() - came <= silence;
 
-/// The other machines that have a runner for the service. A goose on an older version lists only
-/// the waiting ones. A dead machine stays in the goose's list briefly.
+/// The other machines that have a runner for the service. A dead machine stays in the goose's
+/// list briefly.
 function othersFor(service) {
   const waiting = new Set(service.waiting?.map((it) => it.id));
   const all = new Map([...service.waiting ?? [], ...service.machines ?? []]

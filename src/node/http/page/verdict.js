@@ -27,7 +27,7 @@ function verdictOfEnabled(all, hasMore) {
   if (down.length === 1) return [look, `${down[0].name} is ${down[0].phase}`];
   if (down.length === all.length) return [look, "No services are running"];
   if (down.length > 0) return [look, `${down.length} of ${all.length} services are not running`];
-  // An older version does not report whether its service is running.
+  // A client such as wait.js does not report whether its service is running.
   const status = all.some((it) => it.phase === "unknown") ? "assigned to a machine" : "running";
   const count = hasMore ? all.length : all.length === 2 ? "Both" : `All ${all.length}`;
   const well = all.length === 1 ? `${all[0].name} is ${all[0].status}`

@@ -313,11 +313,11 @@ class Units(StatesTest):
                       60 + harness.LIMIT)
         harness.until("`status --all` has a note", lambda: warning in str(self.notes()))
 
-    def test_an_invalid_health_interval_and_a_missing_health_check_produce_status_notes(self):
-        self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVAL=5\n")
-        unchecked, invalid = self.notes()
+    def test_a_misspelt_setting_and_a_missing_health_check_produce_status_notes(self):
+        self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVALL=5s\n")
+        misspelt, unchecked = self.notes()
         self.assertIn("set DUCK_HEALTH", unchecked)
-        self.assertRegex(invalid, "line 3 of .*DUCK_HEALTH_INTERVAL")
+        self.assertRegex(misspelt, "line 3 of .*DUCK_HEALTH_INTERVALL")
 
     def test_a_spare_whose_runner_does_not_reach_its_node_counts_as_failed(self):
         self.run_at(self.b.port, cmd=["sleep", "1000"])

@@ -57,8 +57,15 @@ class Validate(unit_test.WithScript):
                 self.assertIn(of_runner.removeprefix("duckduckgoose: "), err)
 
     def test_warnings_do_not_fail_validation(self) -> None:
-        code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x\nDUCK_HEALTH_RETRIES=0")
-        self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 3, 3), err)
+        code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x")
+        self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 2, 2), err)
+
+    def test_invalid_values_fail_validation(self) -> None:
+        for name in "DUCK_HEALTH_INTERVAL", "DUCK_HEALTH_RETRIES", "DUCK_EXPECT_SPARE":
+            with self.subTest(name):
+                code, err = self.check(f"HOLD=yes\nDUCK_HEALTH=true\n{name}=x")
+                self.assertEqual(code, INVALID)
+                self.assertIn(name, err)
 
     def test_warns_like_the_runner_about_settings_that_can_never_work(self) -> None:
         (NAMES / "proxy").write_text("HOLD=yes\nDUCK_VIP=10.0.0.6@lo, 10.0.0.7/32@lo")

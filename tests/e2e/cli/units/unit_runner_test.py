@@ -312,12 +312,6 @@ class SecondServiceFile(UnitRunnerTest):
         self.unit_is("active", DropInPaths="/a/zz-duckduckgoose-web.bak.conf")
         self.until_surveyed("findings", "restart duckduckgoose@web")
 
-    def test_with_a_runner_on_another_machine_is_reported_by_status_all(self) -> None:
-        self.other_runner_is("inactive")
-        self.runs(self.goose, **WITH_COPY)
-        self.node(Runner, self.goose.port).start_for("web.bak", "--", "sleep", "infinity")
-        self.until_surveyed("findings", "the same systemd unit for service web while")
-
     def test_that_is_active_elsewhere_makes_the_runner_log_a_conflict(self) -> None:
         other = self.enterContext(socket.socket(socket.AF_UNIX))
         other.settimeout(harness.LIMIT)

@@ -1,6 +1,6 @@
-"""Tests a runner whose local node, like 0.2.0, never says whether it sees a goose.
+"""Tests a runner whose local node, as the protocol allows, never says whether it sees a goose.
 
-usage: old_node_test.py PROGRAM
+usage: no_notices_test.py PROGRAM
 """
 
 from tests.e2e.cli.services import runner_test
@@ -18,13 +18,13 @@ class WithoutNotices(runner_test.RunnerTest):
         return node
 
     def test_healthy_spare_is_not_reported_as_unready(self):
-        old = self.spare("old")
+        silent = self.spare("silent")
         # The second spare really has no goose. Once it says so, the first has had time to as well.
         self.spare("current", notices=True)
         self.until_line("current unready")
-        old.give(7)
-        self.until_line("old running")
-        self.assertEqual([it for it in self.lines() if it.startswith("old")], ["old running"],
+        silent.give(7)
+        self.until_line("silent running")
+        self.assertEqual([it for it in self.lines() if it.startswith("silent")], ["silent running"],
                          "expected the on-change hook to report nothing before the takeover")
 
 
