@@ -162,8 +162,8 @@ void World::link(PlaceIndex a, PlaceIndex b, std::uint64_t lives) {
                   .address = place.address,
                   .may_lead = place.may_lead};
   };
-  membership::set_profile(one.known, id(b), other.profile);
-  membership::set_profile(other.known, id(a), one.profile);
+  one.known.insert_or_assign(id(b), other.profile);
+  other.known.insert_or_assign(id(a), one.profile);
   const LinkUp to_other = hello(other);
   const LinkUp to_one = hello(one);
   give(a, to_other);

@@ -130,21 +130,21 @@ std::vector<NodeId> succession_of(const Configuration& config, const Profiles& p
   return voters;
 }
 
-void set_profile(Profiles& profiles, NodeId id, Profile profile) {
-  std::erase_if(profiles, [&](const auto& it) {
-    return it.first != id && it.second.address == profile.address;
-  });
-  profiles.insert_or_assign(id, std::move(profile));
-}
-
 void refresh_profiles(Profiles& profiles, const Raft& raft) {
   const Configuration& config = raft.record().config;
-  const auto id_of = [](const LinkedPeer& it) { return it.who.id; };
+  const auto is_present = [&](NodeId id) {
+    const auto id_of = [](const LinkedPeer& it) { return it.who.id; };
+    return id == raft.self().id || std::ranges::binary_search(raft.links(), id, {}, id_of);
+  };
+  const auto is_taken = [&](const std::string& address) {
+    return std::ranges::any_of(profiles, [&](const auto& it) {
+      return it.second.address == address && is_present(it.first);
+    });
+  };
   std::erase_if(profiles, [&](const auto& it) {
-    const NodeId id = it.first;
-    const bool is_there = id == raft.self().id || config.has(id) ||
-                          std::ranges::binary_search(raft.links(), id, {}, id_of);
-    return !is_there && config.removed_by(id) != RemovedBy::upkeep;
+    const auto& [id, profile] = it;
+    const bool is_expected = config.has(id) || config.removed_by(id) == RemovedBy::upkeep;
+    return !is_present(id) && (!is_expected || is_taken(profile.address));
   });
   for (auto& [id, profile] : profiles) {
     // A witness is never allowed to lead, so only its own hello shows whether it is cordoned.

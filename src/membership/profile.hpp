@@ -61,16 +61,15 @@ struct Profile {
 /// The known profiles of a cluster's nodes, including this node's own.
 using Profiles = std::map<NodeId, Profile>;
 
-/// Stores a peer's profile. Any other node that was at the same address is gone, so its profile is
-/// dropped.
-void set_profile(Profiles& profiles, NodeId id, Profile profile);
-
 /// Drops outdated profiles and updates Profile::is_cordoned. Call it whenever the configuration
 /// changes or a connection closes.
 ///
 /// A disconnected non-voter's profile is dropped, unless it is a dead voter that the leader
 /// removed. That node is expected to return, so its Profile::work still applies. Otherwise the
 /// cluster would forget a kind of work once all the nodes that do it were dead.
+///
+/// A disconnected node is gone if a connected one has its address. The order of their hellos proves
+/// nothing, because the network can deliver a dead node's hello after that of its successor.
 ///
 /// A voter that is not allowed to lead is marked as cordoned, so that it cannot escape the cordon
 /// by being demoted and promoted again.

@@ -90,21 +90,26 @@ TEST(Work, of_an_older_version_is_assumed_to_include_all_hooks) {
   EXPECT_FALSE(can_do(parse_profile({"command"}, ""), {"command", "vip=10.0.0.5"}));
 }
 
+/// The core of n1, with links to these nodes.
+Raft leader_with(const Configuration& config, const std::vector<NodeId>& linked = {}) {
+  Record record;
+  record.node.id = NodeId{1};
+  record.cluster.id = ClusterId{7};
+  record.config = config;
+  Raft raft{count_start(record), {}, Instant{}};
+  for (const NodeId id : linked)
+    static_cast<void>(
+        raft.step(Instant{}, LinkUp{.who = {.id = id, .starts = 1}, .address = "b:1"}));
+  return raft;
+}
+
 // All nodes with a workload have died and been removed. The remaining nodes must not appear able to
 // run that workload.
 TEST(Profiles, remember_the_workload_of_a_dead_node_until_the_node_returns) {
-  const auto leader_with = [](const Configuration& config) {
-    Record record;
-    record.node.id = NodeId{1};
-    record.cluster.id = ClusterId{7};
-    record.config = config;
-    return Raft{count_start(record), {}, Instant{}};
-  };
   Configuration config = cluster("1 2", "").config;
-  Profiles profiles;
-  set_profile(profiles, NodeId{1}, {.address = "a:1"});
-  set_profile(profiles, NodeId{2}, {.address = "b:1", .work = {"command"}});
-  set_profile(profiles, NodeId{3}, {.address = "c:1", .work = {"on_duck"}});
+  Profiles profiles{{NodeId{1}, {.address = "a:1"}},
+                    {NodeId{2}, {.address = "b:1", .work = {"command"}}},
+                    {NodeId{3}, {.address = "c:1", .work = {"on_duck"}}}};
   refresh_profiles(profiles, leader_with(config));
   EXPECT_FALSE(profiles.contains(NodeId{3}))
       << "expected n3's profile to be dropped, because n3 is a disconnected non-voter";
@@ -112,12 +117,26 @@ TEST(Profiles, remember_the_workload_of_a_dead_node_until_the_node_returns) {
   config.mark_removed(NodeId{2}, RemovedBy::upkeep);
   refresh_profiles(profiles, leader_with(config));
   EXPECT_THAT(all_work(profiles), ElementsAre("command"));
-  set_profile(profiles, NodeId{4}, {.address = "b:1"});
+  profiles[NodeId{4}] = {.address = "b:1"};
+  refresh_profiles(profiles, leader_with(config, {NodeId{4}}));
   EXPECT_THAT(all_work(profiles), ElementsAre())
       << "expected n2's workload to be forgotten, because n4 has taken over n2's address";
   config.mark_removed(NodeId{4}, RemovedBy::operator_);
   refresh_profiles(profiles, leader_with(config));
   EXPECT_EQ(profiles.size(), 1U);
+}
+
+// A hello from the dead n2 can arrive after that of n4, which has replaced it.
+TEST(Profiles, keep_a_connected_node_even_if_another_has_its_address) {
+  const Configuration config = cluster("1 2 4", "").config;
+  Profiles profiles{{NodeId{1}, {.address = "a:1"}},
+                    {NodeId{2}, {.address = "b:1"}},
+                    {NodeId{4}, {.address = "b:1"}}};
+  refresh_profiles(profiles, leader_with(config, {NodeId{2}, NodeId{4}}));
+  EXPECT_EQ(profiles.size(), 3U);
+  refresh_profiles(profiles, leader_with(config, {NodeId{4}}));
+  EXPECT_FALSE(profiles.contains(NodeId{2}));
+  EXPECT_TRUE(profiles.contains(NodeId{4}));
 }
 
 TEST(Profiles, mark_voters_that_are_barred_from_leading_as_cordoned) {
