@@ -32,6 +32,12 @@ bool needs_new_run(const JobRecord& record, const JobRequest& request, Duration 
   return is_after_window(record, request, began);
 }
 
+/// The number follows the clock, because a later record than this one might have been lost. If its
+/// number were used again, a machine that had joined the lost run would seem to be retrying (J2).
+std::uint64_t next_run(const JobRecord& record, Duration clock) {
+  return std::max(record.run, static_cast<std::uint64_t>(clock / period_min)) + 1;
+}
+
 /// Records a skipped run. Returns false if another machine has already skipped the same run (J3).
 bool note_skip(JobRecord& record, const JobRequest& request, Duration began, Duration clock) {
   if (request.now) return true;
@@ -138,8 +144,7 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
       return respond(JobVerdict::refused,
                      "the cluster has reached its limit of " + std::to_string(jobs_max) + " jobs");
     }
-    if (!is_known)
-      record = jobs.insert(record, {.run = static_cast<std::uint64_t>(clock / period_min)});
+    if (!is_known) record = jobs.emplace(record);
     if (request.run == 0 && might_run(*record, lease)) {  // J3
       if (!lease.is_certain) return respond(JobVerdict::unconfirmed);
       response.quiet = !note_skip(*record, request, began, clock);
@@ -149,7 +154,7 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
     response.early = is_known && request.run == 0 && !is_after_window(*record, request, began);
     *record = {.name = request.name,
                .period = request.period,
-               .run = request.run != 0 ? request.run : record->run + 1,
+               .run = request.run != 0 ? request.run : next_run(*record, clock),
                .invocation = request.invocation,
                .invoked = began,
                .scheduled = request.now ? std::optional{record->scheduled.value_or(record->invoked)}

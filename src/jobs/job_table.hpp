@@ -111,7 +111,7 @@ enum class RunState : std::uint8_t { waiting, running, succeeded, failed, interr
 struct JobRecord {
   std::string name{};
   Duration period{0};
-  std::uint64_t run = 0;  ///< Increases with each run, even if the job is forgotten in between.
+  std::uint64_t run = 0;  ///< Increases with each run, even if a record is lost or forgotten.
   std::uint64_t invocation = 0;  ///< The invocation that created the run.
   Duration invoked{0};           ///< When the run's first invocation began.
   /// Set if --now has started the run: when the last scheduled run's window began (J11).

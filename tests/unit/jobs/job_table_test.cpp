@@ -38,8 +38,19 @@ TEST_F(Jobs, window_for_joining_a_run_is_half_the_period_and_at_most_an_hour) {
     table.advance(1ms);
     EXPECT_EQ(send({.period = period, .age = 1ms}).run, run)
         << "expected the invocation to join the run, because it began within the window";
-    EXPECT_EQ(send({.period = period}).run, run + 1);
+    EXPECT_GT(send({.period = period}).run, run);
   }
+}
+
+TEST_F(Jobs, machine_that_joined_a_lost_run_is_not_mistaken_for_a_retry_of_the_next) {
+  static_cast<void>(send({}));
+  table.advance(24h);
+  const JobTable stale_copy = table;
+  const JobRequest after_lost_run{.after = send({}).run, .previous = table.clock};
+  table = stale_copy;
+  table.advance(24h);
+  const std::uint64_t next = send({}).run;
+  EXPECT_EQ(send(after_lost_run).run, next);
 }
 
 TEST_F(Jobs, resending_a_retry_request_creates_only_one_run) {
@@ -108,14 +119,14 @@ TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_does_not_expire_the_job) 
   table.advance(std::chrono::days{60});
   table.limit_clock_lead(std::chrono::days{60});
   EXPECT_FALSE(table.jobs.front().is_unused(table.clock));
-  EXPECT_EQ(send({.age = 1h}).run, run + 1);
+  EXPECT_GT(send({.age = 1h}).run, run);
 }
 
 TEST_F(Jobs, one_slow_clock_does_not_delay_the_next_run) {
   const std::uint64_t run = send({}).run;
   table.advance(24h);
   table.limit_clock_lead(std::chrono::days{60});
-  EXPECT_EQ(send({}).run, run + 1);
+  EXPECT_GT(send({}).run, run);
 }
 
 TEST_F(Jobs, second_invocation_by_one_machine_within_the_window_is_flagged_as_early) {
@@ -174,7 +185,7 @@ TEST_F(Jobs, notes_stay_with_the_attempt_that_reported_them) {
   EXPECT_EQ(table.jobs.front().killed, "gzip");
   EXPECT_TRUE(table.jobs.front().service_down);
   table.advance(24h);
-  ASSERT_EQ(send({}).run, run + 1);
+  ASSERT_GT(send({}).run, run);
   send(notes);
   EXPECT_EQ(table.jobs.front().killed, "");
   EXPECT_FALSE(table.jobs.front().service_down);
@@ -186,7 +197,7 @@ TEST_F(Jobs, next_run_waits_while_the_last_attempt_is_in_doubt) {
   table.advance(24h);
   const JobRequest next{.name = "backup", .period = 24h, .clock = table.clock};
   EXPECT_EQ(table.decide(next, {.token = Token{1}}).verdict, unconfirmed);
-  EXPECT_EQ(send({}).run, run + 1);
+  EXPECT_GT(send({}).run, run);
 }
 
 }  // namespace

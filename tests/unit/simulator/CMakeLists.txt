@@ -62,6 +62,10 @@ add_sim_test(names_last_keeper quick 60 nodes --names --only 208236806)
 add_sim_test(jobs_stranded_observer quick 600 nodes --jobs --only 104117192)
 # In this seed, a founder's machine is wiped while a voter is waiting on a link for it to join.
 add_sim_test(nodes_dead_founder quick 60 nodes --only 945003170)
+# In this seed, the hello of a replaced node arrives after that of its successor.
+add_sim_test(nodes_late_hello quick 60 nodes --only 945090696)
+# In this seed, the record of a job's latest run is lost with a voter's disk.
+add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
