@@ -32,15 +32,15 @@ class Version1Nodes(ReleasesTest, RunnersTest):
         self.assertEqual(second.command("enable", self.name)[0], 0)
         harness.until("the cluster tolerates one failure", lambda: first.status()["tolerates"] == 1)
 
-    def test_a_version_1_observer_prevents_disable_while_it_has_a_runner(self):
+    def test_a_version_1_node_gets_no_service(self):
         first = self.first_for_services()
+        version_1 = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
+        harness.until("the node sees a goose", lambda: (version_1.status() or {}).get("goose"))
+        self.assert_says(self.run_at(version_1.port), "waiting as a spare")
         self.run_at(first.port)
         self.started()
-        version_1 = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
-        self.run_at(version_1.port)
-        harness.until("the goose lists two machines for the service",
-                      lambda: len(self.ask(first, "/names")["names"][0]["machines"]) == 2)
-        self.assert_refused(first.command("disable", self.name), 1, "Upgrade", version_1.address)
+        service, = self.ask(first, "/names")["names"]
+        self.assertEqual((service["goose"]["address"], service["runners"]), (first.address, 1))
 
     def test_a_version_1_node_cannot_join_or_get_updates_while_a_service_is_disabled(self):
         first, observer = self.first_for_services(), self.machine(PREVIOUS)
