@@ -26,6 +26,8 @@ class Handover(unittest.TestCase):
         def answer(method, path, _):
             if method == "POST":
                 return 202, late
+            if path.split("?")[0] == "/names":
+                return {"names": []}
             has_begun = any(asked == "POST" for asked, _ in node.asked)
             look = next(shown) if has_begun else (7, 1)
             return fake_node.status_of(name if path.startswith("/names/") else "", *look)

@@ -224,8 +224,9 @@ class WithFakeNode(SurveyTest):
         self.assertEqual(self.survey(first)[:2], (WRONG, {"other_version"}))
         self.answer(second, 1, late=90)
         self.assertEqual(self.survey(first)[:2], (WRONG, {"wrong_clock"}))
-        self.answer(second, 1, figures={"saves": {"all": 9, "slow": 0}, "round_trips": [],
-                                        "timers": {"all": 100, "slow": 10}, "names": [],
+        quick, slow = {"all": 9, "slow": 0}, {"all": 100, "slow": 10}
+        self.answer(second, 1, figures={"saves": quick, "recent_writes": quick, "timers": slow,
+                                        "recent_timers": slow, "round_trips": [], "names": [],
                                         "ill_names": []})
         self.assertEqual(self.survey(first)[:2], (WRONG, {"busy"}))
         # A malformed address must be rejected, or it could end up in a suggested shell command.

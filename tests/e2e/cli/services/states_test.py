@@ -315,7 +315,7 @@ class Units(StatesTest):
 
     def test_a_misspelt_setting_and_a_missing_health_check_produce_status_notes(self):
         self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVALL=5s\n")
-        misspelt, unchecked = self.notes()
+        unchecked, misspelt = self.notes()
         self.assertIn("set DUCK_HEALTH", unchecked)
         self.assertRegex(misspelt, "line 3 of .*DUCK_HEALTH_INTERVALL")
 
