@@ -72,6 +72,10 @@ void JobCoordinator::decide(std::optional<jobs::JobRequest> request, OnResponse 
 void JobCoordinator::on_cluster_change(NodeId linked) {
   if (!voters_.empty()) resume_at(net::Loop::now());
   voters_.erase(linked);
+  // New voters need the records even if no job is invoked in this term, because the next goose
+  // might read the table only from them.
+  if (pending_.empty() && engine_.leads(net::Loop::now()) && !replica_.table().jobs.empty())
+    decide(std::nullopt, [](const auto& /*response*/) {});
 }
 
 /// All work is done from the loop, so no callback can re-enter resume().

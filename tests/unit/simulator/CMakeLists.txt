@@ -66,6 +66,8 @@ add_sim_test(nodes_dead_founder quick 60 nodes --only 945003170)
 add_sim_test(nodes_late_hello quick 60 nodes --only 945090696)
 # In this seed, the record of a job's latest run is lost with a voter's disk.
 add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
+# In this seed, a cluster with a job's record grows to three voters, and then loses its goose.
+add_sim_test(jobs_new_voters quick 600 nodes --jobs --only 105025377)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
