@@ -100,6 +100,32 @@ TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
   EXPECT_EQ(send(first.clock).verdict, jobs::JobVerdict::unconfirmed);
 }
 
+// After the restart, no request makes the goose read the records in its new term.
+TEST(JobRecords, reach_new_voters_without_waiting_for_a_job) {
+  SingleNodeCluster cluster;
+  cluster.run_for(10s);
+  Caller job{cluster};
+  job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
+  ASSERT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+  jobs::JobResponse response;
+  for (const auto verdict : {jobs::JobVerdict::stale, jobs::JobVerdict::waiting}) {
+    job.heard.clear();
+    job.line->send(wire::encode_line(
+        jobs::JobRequest{.name = "backup", .period = 1h, .clock = response.clock}));
+    ASSERT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+    response = std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
+    ASSERT_EQ(response.verdict, verdict);
+  }
+  cluster.stop("a");
+  cluster.restart("a");
+  for (const char* const voter : {"b", "c"}) cluster.start(voter, {"a"});
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree() && cluster.status("a").voters == 3U; }));
+  cluster.run_for(1s);
+  cluster.kill("a");
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
+  EXPECT_THAT(cluster.ask("b", "GET", "/jobs").body, HasSubstr(R"("name":"backup")"));
+}
+
 TEST_F(RunnerServer, sends_its_hello_and_disconnects_if_there_is_no_common_protocol_version) {
   Caller newer{cluster};
   newer.greet("mail", {.min = 2, .max = 3});
