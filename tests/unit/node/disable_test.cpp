@@ -48,6 +48,22 @@ TEST_F(DisabledService, keeps_the_longest_takeover_delay_when_disabled_repeatedl
   EXPECT_EQ(entry("c").delay_ms, 30'000U);
 }
 
+// A cordoned machine does not request the service, so only its runner's status has its delay.
+TEST_F(DisabledService, keeps_the_longer_takeover_delay_of_a_cordoned_machine) {
+  const std::string cordon = wire::to_json(wire::CordonRequest{.node = cluster.id("c")});
+  ASSERT_EQ(cluster.ask("a", "POST", "/cordon", cordon).status, 200U);
+  cluster.run_for(1s);
+  {
+    const NameRunner holder{cluster, "b", "db", {.delay = 10s}};
+    const NameRunner cordoned{cluster, "c", "db", {.delay = 30s}};
+    ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
+    cluster.run_for(1s);
+    EXPECT_LT(post("a", "disable").status, 300U);
+  }
+  cluster.run_for(1s);
+  EXPECT_EQ(entry("b").delay_ms, 30'000U);
+}
+
 TEST_F(DisabledService, stays_enabled_if_an_old_disable_request_arrives_after_re_enabling) {
   const NameRunner holder{cluster, "b", "db"};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
