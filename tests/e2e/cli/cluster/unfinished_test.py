@@ -124,6 +124,18 @@ class Listing(unittest.TestCase):
                 self.assertEqual(code, harness.TRY_AGAIN, err)
                 self.assertRegex(err, "cannot check whether .*; the cordon remains in effect")
 
+    def test_cordon_retries_a_listing_that_fails_while_the_goose_changes(self):
+        def answer(method, path, _):
+            if method == "POST":
+                failures["/names"] = self.NO_GOOSE
+                return {"in_force": True, "detail": "Done."}
+            path = path.split("?")[0]
+            bodies = {"/names": {"names": []}, "/jobs": {"jobs": []}}
+            return failures.pop(path, None) or bodies.get(path, fake_node.status_of("", 7, 2))
+        failures = {}
+        done = harness.call("cordon", "--node", fake_node.start(self, answer).address)
+        self.assertEqual((done, failures), ((0, "Done.\n", ""), {}))
+
     def test_listing_is_retried_for_only_a_quarter_of_the_timeout(self):
         """Attempts are at least 100 ms apart, so a slow machine makes even fewer."""
         failures = iter([self.NO_GOOSE] * 10)
