@@ -236,6 +236,19 @@ class WithFakeNode(SurveyTest):
         self.answer(third, 2, goose=None, cause="2 of 3 voters unreachable")
         self.assertEqual(self.survey(first)[:2], (WRONG, {"disagrees"}))
 
+    def test_new_connections_are_tested_through_the_only_node_that_permits_it(self):
+        """A user without the secret can ask only the local node to dial a voter."""
+        def answer_dial_tests(server, response):
+            respond = server.answer
+            server.answer = lambda method, target, body: (
+                response if "/reach/" in target else respond(method, target, body))
+
+        local, *others = self.servers
+        answer_dial_tests(local, {"reached": False, "why": "connection refused"})
+        for server in others:
+            answer_dial_tests(server, (403, {}))
+        self.assertEqual(self.survey(local)[:2], (WRONG, {"cut_off"}))
+
     def test_other_members_are_still_trusted_if_the_first_node_fails_after_responding(self):
         self.check_failure_after("/members")
 
