@@ -72,13 +72,10 @@ void ClusterChaos::take(ClusterAction action) {
     case ClusterAction::wipe_voters:
       return wipe_voters();
     case ClusterAction::back_up:
+      promise_in_backup_[place] = cluster_[place].core->saved_promise();
       return cluster_.back_up(place);
     case ClusterAction::restore:
-      if (!may_lose_disk(place) || !cluster_[place].backup || could_vote_twice(place)) return;
-      restored_.insert(place);
-      if (jobs_) jobs_->excuse_repeats();
-      programs_.lose(place);
-      return cluster_.restore(place);
+      return restore(place);
     case ClusterAction::move:
       old_address_until_ = cluster_.world.now() + net::DialOptions{}.connect_timeout;
       return cluster_.move(place);
@@ -193,6 +190,21 @@ bool ClusterChaos::could_vote_twice(std::size_t place) {
     return it == place || cluster_.status(it).token != status.token;
   });
   return others.size() <= status.voters.value_or(0) / 2;
+}
+
+/// A copy waits out only a promise of the length that it has saved. If the node has given a longer
+/// one since, the copy could break it (docs/internals/safety.md), so it starts that much later.
+void ClusterChaos::restore(std::size_t place) {
+  if (!may_lose_disk(place) || !cluster_[place].backup || could_vote_twice(place)) return;
+  restored_.insert(place);
+  if (jobs_) jobs_->excuse_repeats();
+  programs_.lose(place);
+  const Duration forgotten = cluster_[place].core->saved_promise() - promise_in_backup_[place];
+  if (forgotten > Duration{0}) {
+    cluster_.kill_both(place);
+    cluster_.run_for(forgotten);
+  }
+  cluster_.restore(place);
 }
 
 /// Queries a random node from a random machine.

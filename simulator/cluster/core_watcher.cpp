@@ -52,6 +52,7 @@ void CoreWatcher::on_withdraw(const Tenure& tenure) {
 }
 
 void CoreWatcher::on_saved(const Record& record) {
+  saved_promise_ = record.promise_max;
   if (!is_watched()) return;
   checker_->saved(place_, record, now());
   look();
@@ -82,6 +83,7 @@ void CoreWatcher::proven_dead() {
 }
 
 void CoreWatcher::disk_lost() {
+  saved_promise_ = Duration{0};
   if (checker_ != nullptr) checker_->disk_lost(who_.id);
 }
 

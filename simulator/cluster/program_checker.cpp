@@ -68,9 +68,9 @@ void ProgramChecker::work_began(std::size_t place, SimProgram program, Instant n
     const Place& it = places_[other];
     if (other == place || it.cluster != places_[place].cluster) continue;
     const std::string what = "runs " + to_text(program) + ", and " + name_of_place(other);
-    if (runs(other, SimProgram::command) || runs(other, SimProgram::on_goose)) {
+    const bool is_at_work = runs(other, SimProgram::command) || runs(other, SimProgram::on_goose);
+    if (is_at_work && !is_stalled(other))
       violate("one command", place, what + " is at work too", now);
-    }
     if (it.owes_hook) violate("on-duck first", place, what + " has not run on-duck", now);
   }
 }

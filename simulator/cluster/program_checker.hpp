@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,9 @@ class ProgramChecker {
  public:
   ProgramChecker(ClusterChecker& checker, std::size_t places)
       : checker_{checker}, places_(places) {}
+
+  /// True while neither the node at `place` nor its keeper can run, so nothing can kill its work.
+  std::function<bool(std::size_t place)> is_stalled = [](std::size_t) { return false; };
 
   /// Records that a program has started. `cluster` is the local node's cluster.
   void began(std::size_t place, SimProgram program, const std::optional<ClusterId>& cluster,

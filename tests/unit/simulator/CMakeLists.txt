@@ -68,6 +68,10 @@ add_sim_test(nodes_late_hello quick 60 nodes --only 945090696)
 add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
 # In this seed, a cluster with a job's record grows to three voters, and then loses its goose.
 add_sim_test(jobs_new_voters quick 600 nodes --jobs --only 105025377)
+# In this seed, a voter is restored from a backup that lacks the long promise of a slow election.
+add_sim_test(names_restored_promise quick 60 nodes --names --only 210072338)
+# In this seed, the goose's lease expires while its node is dead and its keeper waits for a CPU.
+add_sim_test(nodes_stalled_keeper quick 60 nodes --only 945329519)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
