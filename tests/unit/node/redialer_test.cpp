@@ -118,6 +118,18 @@ TEST_F(OneRoute, keeps_backing_off_while_the_address_of_a_rejecting_voter_is_bri
   EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::backoff_min / 2);
 }
 
+// The node might have adopted the name by mistake, which it can find out only by dialling it.
+TEST_F(OneRoute, dials_a_connected_peers_former_name_after_reaching_itself_there) {
+  const DialTarget name{.address = target.address};
+  const auto is_linked = [](NodeId) { return true; };
+  routes.set({target, name}, is_linked, {});
+  ASSERT_TRUE(until([&] { return dialled.size() == 2; }));
+  routes.on_bound(name, NodeId{2});
+  routes.on_self_dial(target);
+  routes.set({target, name}, is_linked, {});
+  EXPECT_TRUE(until([&] { return dialled.size() == 3; }));
+}
+
 // A voter is dialled both by its host name and at the IP address where it was last seen. Redialling
 // both addresses would double the load on a voter that rejects this node.
 TEST_F(OneRoute, redials_a_rejecting_voter_by_ip_address_only_if_its_host_name_fails) {

@@ -72,6 +72,8 @@ add_sim_test(jobs_new_voters quick 600 nodes --jobs --only 105025377)
 add_sim_test(names_restored_promise quick 60 nodes --names --only 210072338)
 # In this seed, the goose's lease expires while its node is dead and its keeper waits for a CPU.
 add_sim_test(nodes_stalled_keeper quick 60 nodes --only 945329519)
+# In this seed, a node adopts a name at which it has reached another node before.
+add_sim_test(nodes_reused_name quick 60 nodes --only 945337387)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 1800 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
