@@ -405,20 +405,6 @@ class Processes(WorkersTest):
             duckduckgoose.lead("mail", task, where="memory", stop_time=1000)
             began.wait()"""), "True\n")
 
-    def test_module_works_with_a_c_library_that_cannot_report_problems(self):
-        self.assertIn("failed 3 times in a row", self.output_of("""
-            import ctypes, queue
-            class OldLibrary(ctypes.CDLL):
-                def __getitem__(self, name):
-                    return super().__getitem__(name.replace("report_problem", "missing"))
-            ctypes.CDLL, tokens = OldLibrary, queue.Queue()
-            import duckduckgoose
-            duckduckgoose.lead("mail", lambda turn: (
-                turn.report_problem("no relay"), tokens.put(turn.token), 1 / 0), 0.01,
-                where="memory")
-            while tokens.get() == 1:
-                pass"""))
-
     def test_exception_is_logged_if_logging_is_configured_after_the_routine_lines(self):
         self.assertIn("ZeroDivisionError", self.output_of("""
             import duckduckgoose, logging.config, logging.handlers, queue

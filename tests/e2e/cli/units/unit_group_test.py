@@ -218,7 +218,7 @@ class End(WithGroup):
         (self.stack / "cgroup.kill").write_text("")
 
     def test_kills_leftover_processes_only_after_the_stop_timeout(self) -> None:
-        (NAMES / "web").write_text("DUCK_TAKEOVER_DELAY=5m")  # The fallback if `times` is missing.
+        self.delay_is(300)
         self.stack_has_processes(True)
         self.stack_is("inactive")
         end = self.start("end")
