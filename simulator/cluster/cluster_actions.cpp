@@ -72,7 +72,7 @@ void ClusterChaos::take(ClusterAction action) {
     case ClusterAction::wipe_voters:
       return wipe_voters();
     case ClusterAction::back_up:
-      promise_in_backup_[place] = cluster_[place].core->saved_promise();
+      promise_in_backup_[place] = cluster_[place].core->saved().promise_max;
       return cluster_.back_up(place);
     case ClusterAction::restore:
       return restore(place);
@@ -199,7 +199,7 @@ void ClusterChaos::restore(std::size_t place) {
   restored_.insert(place);
   if (jobs_) jobs_->excuse_repeats();
   programs_.lose(place);
-  const Duration forgotten = cluster_[place].core->saved_promise() - promise_in_backup_[place];
+  const Duration forgotten = cluster_[place].core->saved().promise_max - promise_in_backup_[place];
   if (forgotten > Duration{0}) {
     cluster_.kill_both(place);
     cluster_.run_for(forgotten);
@@ -255,7 +255,7 @@ void ClusterChaos::wipe_voters() {
 
   const std::vector<std::size_t> places = voters();
   if (places.size() != plan_.founders || places.back() != plan_.founders - 1) return;
-  is_lost_ = true;
+  lost_clusters_.insert(*status.cluster_id);
   const std::size_t last = prng_.below(plan_.founders);
   for (std::size_t place = 0; place < plan_.founders; ++place) {
     if (place != last) cluster_.wipe(place);

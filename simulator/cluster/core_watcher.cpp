@@ -52,7 +52,7 @@ void CoreWatcher::on_withdraw(const Tenure& tenure) {
 }
 
 void CoreWatcher::on_saved(const Record& record) {
-  saved_promise_ = record.promise_max;
+  saved_ = record;
   if (!is_watched()) return;
   checker_->saved(place_, record, now());
   look();
@@ -83,7 +83,7 @@ void CoreWatcher::proven_dead() {
 }
 
 void CoreWatcher::disk_lost() {
-  saved_promise_ = Duration{0};
+  saved_ = {};
   if (checker_ != nullptr) checker_->disk_lost(who_.id);
 }
 

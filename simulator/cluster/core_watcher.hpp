@@ -45,8 +45,8 @@ class CoreWatcher final : public node::StepWatcher {
   void cleaned_up() { is_clean_ = true; }
   void disk_lost();
 
-  /// How long the node would refuse to vote after a restart, according to its last save.
-  [[nodiscard]] Duration saved_promise() const { return saved_promise_; }
+  /// The record that the node last saved. It is empty if the disk has been lost since.
+  [[nodiscard]] const Record& saved() const { return saved_; }
 
  private:
   void ask(const Raft& core, const Event& event);
@@ -63,7 +63,7 @@ class CoreWatcher final : public node::StepWatcher {
   Checker* checker_ = nullptr;  ///< The checker for this node's most recent cluster.
   bool lives_ = false;          ///< `checker_` knows this incarnation.
   bool is_clean_ = false;       ///< The on-duck hook has succeeded since the work began.
-  Duration saved_promise_{0};
+  Record saved_;
 };
 
 }  // namespace duckduckgoose::sim

@@ -60,6 +60,8 @@ add_sim_test(nodes_disarmed_watchdog quick 60 nodes --only 937042513)
 add_sim_test(names_last_keeper quick 60 nodes --names --only 208236806)
 # In this seed, an observer of a lost cluster knows a voter only by an address that has changed.
 add_sim_test(jobs_stranded_observer quick 600 nodes --jobs --only 104117192)
+# In this seed, such an observer is connected to that voter, which has left the cluster.
+add_sim_test(nodes_stranded_observer quick 60 nodes --only 945408537)
 # In this seed, a founder's machine is wiped while a voter is waiting on a link for it to join.
 add_sim_test(nodes_dead_founder quick 60 nodes --only 945003170)
 # In this seed, the hello of a replaced node arrives after that of its successor.
