@@ -27,10 +27,12 @@ Duration hurry_interval(Duration promise) {
                               Redialer::urgent_interval);
 }
 
-/// A node that has found its own name in --join redials that name at this interval, and keeps
-/// trying for one promise each time. The name might later resolve to another machine, or might have
-/// resolved to this one by mistake.
+/// A node that has found its own name in --join redials that name at this interval. The name might
+/// later resolve to another machine, or might have resolved to this one by mistake.
 constexpr Duration name_dialled_every = std::chrono::seconds{30};
+/// How long it keeps trying each time. An observer wakes up only every 1.5 promises, and could
+/// sleep through a shorter time.
+constexpr int promises_of_name_dials = 2;
 Duration since_name_was_due(Instant now) { return now.time_since_epoch() % name_dialled_every; }
 
 }  // namespace
@@ -137,7 +139,8 @@ void PeerConnector::dial_others() {
     if (peers_.reaches(voter.id)) now.reached.push_back(voter.id);
   }
   std::vector<membership::DialTarget> dial_targets = address_book_.dial_targets(now);
-  const bool is_due = since_name_was_due(net::Loop::now()) < engine_.config().promise;
+  const bool is_due =
+      since_name_was_due(net::Loop::now()) < promises_of_name_dials * engine_.config().promise;
   if (is_due && context_.slot == context_.address)
     dial_targets.push_back({.address = context_.address});
   peers_.set_targets(std::move(dial_targets), dial_policy);
@@ -209,7 +212,9 @@ void PeerConnector::ping_silent_voters() {
                         now);
   }
   warnings_.check(now);
-  if (context_.slot && since_name_was_due(now) < 2 * promise) reconnect_soon();
+  // These calls first start the dials of this node's own name, and then end them.
+  if (context_.slot && since_name_was_due(now) < 2 * promises_of_name_dials * promise)
+    reconnect_soon();
   Instant next = now + promise / 2;
   // An observer hears only from the goose, once per promise. Because there can be a thousand
   // observers, they ping only if the goose is silent too, or if they have neither a goose nor a
