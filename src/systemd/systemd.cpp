@@ -1,14 +1,11 @@
 #include "systemd/systemd.hpp"
 
 #include <fmt/format.h>
-#include <sys/wait.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <csignal>
 #include <cstddef>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <sstream>
@@ -17,14 +14,11 @@
 #include "config/console.hpp"
 #include "config/environment.hpp"
 #include "config/text.hpp"
-#include "os/exit_code.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::systemd {
 namespace {
-
-constexpr std::size_t reply_bytes_max = std::size_t{16} << 20U;
 
 /// systemd shell-quotes names that contain a backslash: "srv-my\\x2ddisk.mount".
 std::string without_quotes(const std::string& word) {
@@ -50,31 +44,6 @@ std::string_view text_after(std::string_view text, std::string_view mark) {
 }
 
 }  // namespace
-
-SystemctlResult systemctl(const std::string& args, int seconds) {
-  const std::string command =
-      "exec timeout --signal=KILL " + std::to_string(seconds) + " systemctl " + args;
-  FILE* const pipe = popen(command.c_str(), "re");
-  if (pipe == nullptr) return {};
-  SystemctlResult reply;
-  std::array<char, 4096> part{};
-  while (reply.output.size() <= reply_bytes_max) {
-    const std::size_t bytes = std::fread(part.data(), 1, part.size(), pipe);
-    if (bytes == 0) break;
-    reply.output.append(part.data(), bytes);
-  }
-  const bool is_whole = std::feof(pipe) != 0;
-  const int status = pclose(pipe);
-  reply.is_ok = is_whole && status == 0;
-  const int signal =
-      WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - exit_code::signalled;
-  // GNU's timeout(1) kills itself along with its process group, whereas the one from uutils exits.
-  constexpr int timed_out = 124;
-  reply.has_timed_out =
-      signal == SIGKILL || (WIFEXITED(status) && WEXITSTATUS(status) == timed_out);
-  reply.was_interrupted = signal == SIGTERM;
-  return reply;
-}
 
 std::string property_of(const UnitProperties& unit, std::string_view key) {
   const auto found = unit.find(key);
@@ -124,7 +93,7 @@ std::string control_group_of(const UnitProperties& unit) {
   const auto version = [] {
     // The output is a number such as "257.8-1", which some distributions prefix with "v".
     const std::string text =
-        systemctl("show --value --property=Version", startup_timeout_seconds).output;
+        systemctl({"show", "--value", "--property=Version"}, startup_timeout_seconds).output;
     return static_cast<int>(leading_number(text.substr(text.starts_with('v') ? 1 : 0)));
   };
   return os::Cgroup::for_unit(property_of(unit, "Slice"), property_of(unit, "Id"), version).path();
@@ -174,24 +143,26 @@ bool print_if_failed(const os::RunDirectory::Result& result) {
   return result.has_value();
 }
 
-bool queue_job(const std::string& job, const std::string& unit) {
-  const SystemctlResult reply =
-      systemctl(job + " --no-block " + config::shell_quote(unit) + " 2>&1");
-  if (reply.is_ok) return true;
-  if (reply.was_interrupted) {
-    config::print_error(fmt::format("`systemctl {} {}` was interrupted by SIGTERM", job, unit));
-    return false;
+JobResult queue_job(std::span<const std::string> job, const std::string& unit) {
+  std::vector<std::string> args{job.begin(), job.end()};
+  args.insert(args.end(), {"--no-block", unit});
+  const SystemctlResult reply = systemctl(args, reply_timeout_seconds, ErrorOutput::captured);
+  if (reply.is_ok) return JobResult::queued;
+  const std::string command = fmt::format("`systemctl {} {}`", fmt::join(job, " "), unit);
+  if (reply.has_timed_out) {
+    config::print_error(command + " failed: systemd is not responding");
+    return JobResult::timed_out;
   }
-  const std::string why = reply.has_timed_out ? "systemd is not responding"
-                                              : reply.output.substr(0, reply.output.find('\n'));
-  config::print_error(fmt::format("`systemctl {} {}` failed: {}", job, unit, why));
-  return false;
+  config::print_error(reply.was_interrupted ? command + " was interrupted by SIGTERM"
+                                            : command + " failed: " +
+                                                  reply.output.substr(0, reply.output.find('\n')));
+  return JobResult::refused;
 }
 
 /// `systemctl show` prints only the job's number. Each line of the list is "JOB UNIT TYPE STATE".
 bool has_restart_job(const UnitProperties& unit) {
   if (!unit.contains("Job")) return false;
-  std::istringstream jobs{systemctl("list-jobs --no-legend --full").output};
+  std::istringstream jobs{systemctl({"list-jobs", "--no-legend", "--full"}).output};
   for (std::string number, id, type, state; jobs >> number >> id >> type >> state;) {
     if (number == property_of(unit, "Job")) return type == "restart";
   }
@@ -224,9 +195,10 @@ std::vector<UnitProperties> parse_properties(std::string_view output) {
 
 std::optional<std::vector<UnitProperties>> query_units(const std::vector<std::string>& units,
                                                        int seconds) {
+  std::vector<std::string> args{"show"};
   // systemctl parses "-.mount" as an option unless it follows "--".
-  std::string args = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
-  for (const std::string& unit : units) args += " " + config::shell_quote(unit);
+  if (units.size() != 1 || units.front().starts_with('-')) args.emplace_back("--");
+  args.insert(args.end(), units.begin(), units.end());
   const SystemctlResult reply = systemctl(args, seconds);
   if (!reply.is_ok) return std::nullopt;
   auto all = parse_properties(reply.output);

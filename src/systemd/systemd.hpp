@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/types.hpp"
 #include "os/run_directory.hpp"
+#include "systemd/systemctl.hpp"
 #include "systemd/unit_properties.hpp"
 
 /// Talks to systemd through systemctl(1). Each call blocks until it completes or times out.
@@ -22,24 +24,6 @@ inline constexpr Duration unit_backoff_min = std::chrono::milliseconds{10};
 inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
 /// The maximum interval while a oneshot unit is stopping. Waiting eats into the takeover delay.
 inline constexpr Duration oneshot_backoff_max = unit_backoff_max / 4;
-
-/// How long to wait for a response from systemd when a failover might depend on it.
-inline constexpr int reply_timeout_seconds = 3;
-/// How long a runner waits for systemd at startup. systemd does not respond during a reload, and
-/// runners that start together each request one.
-inline constexpr int startup_timeout_seconds = 60;
-
-/// The result of one run of systemctl.
-struct SystemctlResult {
-  bool is_ok = false;            ///< systemctl exited with 0, and `output` is complete.
-  bool has_timed_out = false;    ///< systemctl timed out and was killed.
-  bool was_interrupted = false;  ///< systemctl got the SIGTERM that stops the service.
-  std::string output;            ///< Its stdout.
-};
-/// Runs systemctl for at most `seconds`. A shell parses `args`, so the caller must quote them.
-/// More than 16 MiB of output is treated as a failure.
-[[nodiscard]] SystemctlResult systemctl(const std::string& args,
-                                        int seconds = reply_timeout_seconds);
 
 /// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
 [[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);
@@ -86,9 +70,10 @@ struct ExecCommand {
 /// Prints the error, if there is one. False: there was an error.
 bool print_if_failed(const os::RunDirectory::Result& result);
 
-/// Queues a systemd job, such as "start", without waiting for it to finish. False: the job was not
-/// queued, and the reason was printed.
-bool queue_job(const std::string& job, const std::string& unit);
+enum class JobResult : std::uint8_t { queued, refused, timed_out };
+/// Queues a systemd job, such as {"start"}, without waiting for it to finish. Prints the reason if
+/// that fails.
+JobResult queue_job(std::span<const std::string> job, const std::string& unit);
 
 /// True if systemd reports that the unit's job is a restart. That job becomes a start job once the
 /// unit has stopped.

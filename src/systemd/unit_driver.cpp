@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstddef>
 #include <filesystem>
@@ -21,10 +20,23 @@
 namespace duckduckgoose::systemd {
 namespace {
 
-/// The systemctl arguments for each UnitJob.
-constexpr auto job_words =
-    std::to_array<const char*>({"", "start", "start --job-mode=ignore-dependencies", "stop",
-                                "stop --job-mode=fail", "stop --job-mode=ignore-dependencies"});
+std::vector<std::string> arguments_of(UnitJob job) {
+  switch (job) {
+    case UnitJob::none:
+      return {};
+    case UnitJob::start:
+      return {"start"};
+    case UnitJob::refused_start:
+      return {"start", "--job-mode=ignore-dependencies"};
+    case UnitJob::stop:
+      return {"stop"};
+    case UnitJob::stop_unless_starting:
+      return {"stop", "--job-mode=fail"};
+    case UnitJob::stop_now:
+      return {"stop", "--job-mode=ignore-dependencies"};
+  }
+  std::unreachable();
+}
 
 /// An alias no longer resolves once it is masked, and a oneshot unit must be found even then.
 std::string name_for_systemd(const Unit& unit) { return unit.is_oneshot ? unit.id() : unit.name; }
@@ -44,7 +56,7 @@ bool belongs_to(pid_t process, pid_t command) {
 void update_record(const OneshotMarker& marker, const Unit& unit, UnitReport& report) {
   report.oneshot_state = marker.read();
   if (must_reset_failure(report)) {
-    static_cast<void>(systemctl("reset-failed " + config::shell_quote(unit.id())));
+    static_cast<void>(systemctl({"reset-failed", unit.id()}));
   }
   const OneshotState next = next_oneshot_state(report);
   if (next == report.oneshot_state) return;
@@ -120,9 +132,9 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
   return all;
 }
 
-bool perform(UnitJob job, const Unit& unit) {
-  return job == UnitJob::none ||
-         queue_job(job_words.at(std::to_underlying(job)), name_for_systemd(unit));
+JobResult perform(UnitJob job, const Unit& unit) {
+  if (job == UnitJob::none) return JobResult::queued;
+  return queue_job(arguments_of(job), name_for_systemd(unit));
 }
 
 void perform(CgroupAction action, const Unit& unit, const PolledUnit& polled) {

@@ -34,8 +34,8 @@ struct PolledUnit {
 [[nodiscard]] std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
                                                                 std::span<const Unit> units);
 
-/// Queues the job, if there is one. False: systemd refused it, and the reason was printed.
-bool perform(UnitJob job, const Unit& unit);
+/// Queues the job, if there is one. Prints the reason if that fails.
+JobResult perform(UnitJob job, const Unit& unit);
 void perform(CgroupAction action, const Unit& unit, const PolledUnit& polled = {});
 /// Prints any transition that its state table does not allow.
 void report_bad_transitions(std::span<const Transition> transitions);

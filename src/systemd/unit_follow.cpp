@@ -171,7 +171,7 @@ class UnitFollower {
     if (effects.job == UnitJob::none) return true;
     if (!effects.transitions.empty() || effects.job == UnitJob::start) backoff_ = unit_backoff_min;
     const Unit& unit = units_[effects.unit];
-    if (perform(effects.job, unit)) return true;
+    if (perform(effects.job, unit) == JobResult::queued) return true;
     if (effects.job != UnitJob::start) return unit.is_oneshot;
     report_bad_transitions(group_.on_start_refused(effects.unit).transitions);
     return true;

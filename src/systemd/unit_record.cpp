@@ -113,10 +113,12 @@ void record_runner_exit(const config::Environment& environment, const std::strin
 std::string describe_store_runner(const std::string& name) {
   const auto record = wire::read_unit_record(name);
   if (!record || record->port || record->result == "success") return {};
-  const std::string unit = config::shell_quote("duckduckgoose@" + name);
-  if (record->result)
-    return wire::describe_failure(*record) + "; see `journalctl -u " + unit + " -n 20`";
-  const std::string text = systemctl("show --value --property=StatusText " + unit).output;
+  const std::string unit = "duckduckgoose@" + name;
+  if (record->result) {
+    return wire::describe_failure(*record) + "; see `journalctl -u " + config::shell_quote(unit) +
+           " -n 20`";
+  }
+  const std::string text = systemctl({"show", "--value", "--property=StatusText", unit}).output;
   return text.substr(0, text.find('\n'));
 }
 

@@ -36,11 +36,11 @@ config::Expected<std::vector<std::string>> units_of_option(const config::ParsedC
 /// Cleanly stops units that were running before they became part of a service, because the on-duck
 /// hook would kill them. Oneshot units are skipped, because the hook stops those cleanly itself.
 void stop_units_of_systemd(std::span<const Unit> units) {
-  std::string words;
+  std::vector<std::string> args{"stop"};
   for (const Unit& it : units | std::views::reverse) {
-    if (!it.is_oneshot) words += " " + config::shell_quote(it.name);
+    if (!it.is_oneshot) args.push_back(it.name);
   }
-  if (!words.empty()) static_cast<void>(systemctl("stop" + words, stop_seconds_max));
+  if (args.size() > 1) static_cast<void>(systemctl(args, stop_seconds_max));
 }
 
 /// The shell command that cleans up the units. An ordinary unit without a control group has not

@@ -97,7 +97,9 @@ Expected<void> check_systemd_has_credentials(const Values& values) {
     return {};
   }
   // The output begins like "systemd 239 (239-78.el8)".
-  const std::string output = systemd::systemctl("--version 2>/dev/null").output;
+  const std::string output = systemd::systemctl({"--version"}, systemd::reply_timeout_seconds,
+                                                systemd::ErrorOutput::discarded)
+                                 .output;
   const auto version = systemd::leading_number(output.substr(output.find(' ') + 1));
   if (version == 0 || version >= version_min) return {};
   return refuse(exit_code::configuration,

@@ -85,7 +85,9 @@ class ShutdownQuery {
 
  private:
   static bool ask() {
-    return systemd::systemctl("is-system-running 2>/dev/null").output == "stopping\n";
+    return systemd::systemctl({"is-system-running"}, systemd::reply_timeout_seconds,
+                              systemd::ErrorOutput::discarded)
+               .output == "stopping\n";
   }
 
   bool is_stopping_ = false;

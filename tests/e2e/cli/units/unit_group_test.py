@@ -60,8 +60,7 @@ class WithGroup(unit_test.WithScript):
 
 class Follow(WithGroup):
     def test_does_not_blame_systemd_if_sigterm_interrupts_the_start(self) -> None:
-        # Like the keeper, this signals `unit follow`, timeout(1) and systemctl.
-        self.on("start", "read -r _ _ _ follow _ </proc/$PPID/stat; kill $follow $PPID $$")
+        self.on("start", "kill $PPID $$")  # `unit follow` and systemctl
         follow = self.start("follow")
         follow.wait()
         self.assertIn("`systemctl start stack.service` was interrupted", follow.words())

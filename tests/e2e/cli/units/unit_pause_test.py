@@ -79,8 +79,7 @@ class OneshotUnit(WithSlowSystemd, unit_group_test.WithGroup):
         self.group_has(7)
         self.units_are("failed", "active")
         self.on("start", "echo Job=17 >>unit")
-        self.on("stop", "mv pipe group/cgroup.events\n"
-                        "read -r _ _ _ follow _ </proc/$PPID/stat; kill $follow")
+        self.on("stop", "mv pipe group/cgroup.events; kill $PPID")
         self.start("follow")
         self.until_job("stop --no-block web.service")
         harness.until("`unit follow` records that the service is stopping",

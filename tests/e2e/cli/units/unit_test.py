@@ -180,9 +180,16 @@ class Follow(WithScript):
         self.assert_ends(follow, harness.TRY_AGAIN, "` failed: Unit web.socket is masked.")
         self.assertNotIn("is not responding", follow.words())
 
-    def test_recognises_the_exit_code_of_the_timeout_from_uutils(self) -> None:
-        self.on("start", "exit 124")  # timeout(1) passes this on.
-        self.assert_ends(self.start("follow"), harness.TRY_AGAIN, "systemd is not responding")
+    def test_kills_a_systemctl_that_does_not_exit(self) -> None:
+        for script in "exec sleep infinity", "exec sleep infinity >&- 2>&-":
+            self.on("start", script)
+            self.assert_ends(self.start("follow"), harness.TRY_AGAIN,
+                             "`systemctl start web.service` failed: systemd is not responding")
+
+    def test_reports_a_missing_systemctl(self) -> None:
+        self.variables["PATH"] = str(self.home)
+        (self.home / "systemctl").unlink()
+        self.assert_ends(self.start("follow"), harness.TRY_AGAIN, "No such file or directory")
 
     def test_exits_while_systemd_is_unresponsive_only_if_the_cgroup_is_empty(self) -> None:
         self.group_has(7)
