@@ -170,11 +170,21 @@ class UnitFollower {
     }
     if (effects.job == UnitJob::none) return true;
     if (!effects.transitions.empty() || effects.job == UnitJob::start) backoff_ = unit_backoff_min;
-    const Unit& unit = units_[effects.unit];
-    if (perform(effects.job, unit) == JobResult::queued) return true;
-    if (effects.job != UnitJob::start) return unit.is_oneshot;
-    report_bad_transitions(group_.on_start_refused(effects.unit).transitions);
+    if (effects.job != UnitJob::start) return request_stop(effects.job, effects.unit);
+    if (perform(effects.job, units_[effects.unit]) != JobResult::queued)
+      report_bad_transitions(group_.on_start_refused(effects.unit).transitions);
     return true;
+  }
+
+  /// A daemon-reload blocks systemd, so a request that times out is repeated until the keeper ends
+  /// the stop. For a oneshot unit, the next poll decides that. False: systemd has refused the stop.
+  bool request_stop(UnitJob job, std::size_t index) {
+    const Unit& unit = units_[index];
+    while (true) {
+      const JobResult result = perform(job, unit);
+      if (result == JobResult::queued || unit.is_oneshot) return true;
+      if (result == JobResult::refused || !might_have_work()) return false;
+    }
   }
 
   Duration poll_interval() {

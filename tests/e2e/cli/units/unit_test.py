@@ -144,6 +144,26 @@ class Follow(WithScript):
         self.assertEqual(len(self.jobs()), 2)
         self.assertFalse((RUN / "started").exists())
 
+    def test_repeats_a_stop_request_that_has_timed_out(self) -> None:
+        self.group_has(7)
+        self.unit_is("activating")
+        follow = self.start("follow")
+        self.goes_on(follow)
+        self.on("stop", "rm on-stop; exec sleep infinity")
+        follow.signal(signal.SIGTERM)
+        self.until_job("stop --no-block web.service")
+        self.unit_is("inactive")
+        self.assertEqual(follow.wait(), 0)
+
+    def test_leaves_a_unit_to_the_keeper_if_systemd_refuses_the_stop(self) -> None:
+        self.group_has(7)
+        self.unit_is("active")
+        follow = self.start("follow")
+        self.goes_on(follow)
+        self.on("stop", "echo 'Transaction is destructive.'; exit 1")
+        follow.signal(signal.SIGTERM)
+        self.assert_ends(follow, harness.TRY_AGAIN, "Transaction is destructive.")
+
     def test_stops_the_unit_even_if_sigterm_interrupts_a_query(self) -> None:
         self.unit_is("active")
         follow = self.start("follow")
