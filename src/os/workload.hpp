@@ -33,6 +33,9 @@ struct Workload {
   std::optional<Duration> warm_stop_timeout{};
   /// Which of the command's processes receive SIGTERM. For hooks it is always the whole group.
   KillMode kill_mode = KillMode::group;
+  /// The command gets a kill notice (process/kill_notice.hpp) if a lost lease leaves it little
+  /// time.
+  bool takes_kill_notice = false;
   /// Captures the health check's output. The keeper only passes the pipe to the check; the node or
   /// runner reads it. Null: the output is not captured.
   std::shared_ptr<OutputPipe> health_output{};

@@ -45,14 +45,6 @@ pid_t control_process_of(const UnitProperties& unit) {
   return static_cast<pid_t>(leading_number(property_of(unit, "ControlPID")));
 }
 
-/// systemd gives each command its own session, but a program such as su(1) opens another one.
-bool belongs_to(pid_t process, pid_t command) {
-  for (auto it = os::find_process(process); it && it->id > 1; it = os::find_process(it->parent)) {
-    if (it->id == command || getsid(it->id) == command) return true;
-  }
-  return false;
-}
-
 void update_record(const OneshotMarker& marker, const Unit& unit, UnitReport& report) {
   report.oneshot_state = marker.read();
   if (must_reset_failure(report)) {
@@ -93,6 +85,15 @@ std::string why_work_remains(const std::string& name, const Unit& unit, const Po
 }
 
 }  // namespace
+
+/// systemd gives each command its own session, but a program such as su(1) opens another one.
+bool is_part_of_command(pid_t process, const UnitProperties& unit) {
+  const pid_t command = control_process_of(unit);
+  for (auto it = os::find_process(process); it && it->id > 1; it = os::find_process(it->parent)) {
+    if (it->id == command || getsid(it->id) == command) return true;
+  }
+  return false;
+}
 
 Duration min_pause_after(const UnitReport& unit, Duration response_time) {
   return unit.has_job ? std::min(3 * response_time, unit_backoff_max) : Duration{};
@@ -154,7 +155,7 @@ void perform(CgroupAction action, const Unit& unit, const PolledUnit& polled) {
     case CgroupAction::kill_leftovers:
       for (const pid_t it : polled.processes) {
         const Descriptor process = os::open_process(it);
-        if (process.is_open() && !belongs_to(it, control_process_of(polled.properties)))
+        if (process.is_open() && !is_part_of_command(it, polled.properties))
           os::kill_process(process);
       }
   }

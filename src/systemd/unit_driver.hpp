@@ -25,6 +25,10 @@ struct PolledUnit {
   Duration min_pause{};  ///< See min_pause_after().
 };
 
+/// True if the process belongs to the command that systemd is running for the unit, such as its
+/// ExecStop=.
+[[nodiscard]] bool is_part_of_command(pid_t process, const UnitProperties& unit);
+
 /// The minimum wait before the next poll. systemd begins a queued job only when it is idle, so many
 /// runners that polled without a break would keep their own starts and stops from beginning.
 [[nodiscard]] Duration min_pause_after(const UnitReport& unit, Duration response_time);

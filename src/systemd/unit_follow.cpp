@@ -4,6 +4,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstddef>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "runner/active_socket.hpp"
 #include "systemd/drop_in.hpp"
 #include "systemd/stop_budget.hpp"
+#include "systemd/stop_signals.hpp"
 #include "systemd/turn_log.hpp"
 #include "systemd/unit_commands.hpp"
 #include "systemd/unit_driver.hpp"
@@ -64,9 +66,10 @@ bool looks_stopped_on_request(const UnitProperties& unit) {
 /// its processes have exited.
 class UnitFollower {
  public:
-  UnitFollower(std::string name, std::span<const Unit> units)
+  UnitFollower(std::string name, std::span<const Unit> units, std::shared_ptr<StopSignals> signals)
       : name_{std::move(name)},
         units_{units},
+        signals_{std::move(signals)},
         times_{name_},
         group_{plans_for(units, times_), times_.stop_timeout()} {}
 
@@ -115,6 +118,7 @@ class UnitFollower {
     auto polled = poll_units(name_, units_);
     if (!polled) return false;
     polled_ = *std::move(polled);
+    signals_->on_poll(polled_);
     for (PolledUnit& it : polled_) {
       it.report.is_restarting = has_sigterm == 0 &&
                                 it.report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
@@ -180,11 +184,12 @@ class UnitFollower {
   /// the stop. For a oneshot unit, the next poll decides that. False: systemd has refused the stop.
   bool request_stop(UnitJob job, std::size_t index) {
     const Unit& unit = units_[index];
-    while (true) {
+    while (!signals_->replaces_stop_job(index)) {
       const JobResult result = perform(job, unit);
       if (result == JobResult::queued || unit.is_oneshot) return true;
       if (result == JobResult::refused || !might_have_work()) return false;
     }
+    return true;
   }
 
   Duration poll_interval() {
@@ -264,6 +269,7 @@ class UnitFollower {
 
   std::string name_;
   std::span<const Unit> units_;
+  std::shared_ptr<StopSignals> signals_;
   StopBudget times_;
   UnitGroup group_;
   std::vector<PolledUnit> polled_;
@@ -277,11 +283,15 @@ class UnitFollower {
 }  // namespace
 
 int follow_units(const std::string& name, std::span<const Unit> units) {
+  auto signals = StopSignals::start(units);
   struct sigaction on_end{};
-  on_end.sa_handler = [](int) { has_sigterm = 1; };
-  on_end.sa_flags = SA_RESTART;  // poll(2) is still interrupted
+  on_end.sa_sigaction = [](int, siginfo_t* signal, void*) {
+    StopSignals::on_sigterm(*signal);
+    has_sigterm = 1;
+  };
+  on_end.sa_flags = SA_SIGINFO | SA_RESTART;  // poll(2) is still interrupted
   sigaction(SIGTERM, &on_end, nullptr);
-  return UnitFollower{name, units}.run();
+  return UnitFollower{name, units, std::move(signals)}.run();
 }
 
 }  // namespace duckduckgoose::systemd

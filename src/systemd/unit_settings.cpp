@@ -137,6 +137,7 @@ void add_units(std::span<const Unit> units, const config::Values& values,
   for (const Unit& it : units) {
     if (!it.is_oneshot) workload.containment.add_unit_cgroup(os::Cgroup::at(it.cgroup));
   }
+  workload.takes_kill_notice = true;
   const std::string end = end_command(units, runner.name);
   if (workload.on_duck.empty()) runner.last_hook_name = "the cleanup of " + joined(names_of(units));
   workload.on_duck =

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <csignal>
 #include <filesystem>
+#include <iterator>
 #include <memory>
 #include <sstream>
 #include <string_view>
@@ -174,6 +175,17 @@ std::vector<pid_t> Cgroup::processes() const {
   std::istringstream ids{read_pseudo_file(path_ + "/cgroup.procs")};
   for (pid_t id = 0; ids >> id;) {
     if (id != 0) found.push_back(id);
+  }
+  return found;
+}
+
+std::vector<pid_t> Cgroup::all_processes() const {
+  std::vector<pid_t> found = processes();
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator it{path_, error}, end; it != end;
+       it.increment(error)) {
+    if (it->is_directory(error))
+      std::ranges::copy(at(it->path()).processes(), std::back_inserter(found));
   }
   return found;
 }

@@ -45,6 +45,8 @@ class Cgroup {
   [[nodiscard]] bool enter() const;
   /// The group's processes that are visible to us.
   [[nodiscard]] std::vector<pid_t> processes() const;
+  /// Like processes(), but includes the subgroups.
+  [[nodiscard]] std::vector<pid_t> all_processes() const;
   /// True if `path` leads to the same unit's group, even if it does so through another mount.
   [[nodiscard]] bool is_same_unit(const std::string& path) const;
   /// True if the calling process is known to be neither in this unit's group nor in a subgroup.

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "os/diagnostics.hpp"
+#include "os/process/kill_notice.hpp"
 #include "os/process/memory_holder.hpp"
 #include "os/process/pid_namespace.hpp"
 #include "os/shared_memory.hpp"
@@ -175,6 +176,10 @@ std::expected<pid_t, std::string> Containment::start(
 
 void Containment::signal(pid_t program, int number) {
   if (::kill(-program, number) != 0 || number == SIGKILL) ::kill(program, number);
+}
+
+void Containment::send_kill_notice(pid_t program, Instant kill_at) {
+  sigqueue(program, SIGTERM, {.sival_int = kill_notice_value(kill_at)});
 }
 
 void Containment::kill_tree(pid_t program) {

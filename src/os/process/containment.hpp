@@ -92,6 +92,8 @@ class Containment {
   /// Signals the process group of a program from start(). SIGKILL is also sent directly to the main
   /// process, in case it has left the group.
   static void signal(pid_t program, int number);
+  /// Sends a kill notice (kill_notice.hpp) to the program's main process.
+  static void send_kill_notice(pid_t program, Instant kill_at);
   /// Kills a running program, its group, and the descendants that have left the group, as those of
   /// timeout(1) and su(1) do.
   static void kill_tree(pid_t program);

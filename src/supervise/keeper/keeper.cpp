@@ -180,6 +180,7 @@ void Keeper::on(const BeginWork& begin) {
   if (!workload_processes_ || node_ == 0 || core_.has_work()) return;
   end_cause_ = begin.end_cause;
   hook_timeout_ = begin.work.hook_timeout;
+  has_lost_lease_ = false;
   pending_starts_.clear();  // left over from the previous tenure
   workload_processes_->set_environment(begin.environment);
   step(begin.work);
@@ -353,6 +354,7 @@ void Keeper::report_unkillable() {
 void Keeper::step(const Event& event) {
   const Effects effects = core_.step(host_.now(), event);
   if (effects.kill_node && node_ != 0) kill_node();
+  send_kill_notice();  // It must arrive before the plain SIGTERM.
   if (effects.end_work) {
     host_.notify(WorkStopping{});
     workload_processes_->terminate_all();
@@ -387,6 +389,19 @@ void Keeper::step(const Event& event) {
   if (skips_hook) step(WorkEnded{});
 }
 
+/// The lease can also run low in the middle of a planned stop.
+bool Keeper::awaits_lease_loss() const {
+  return core_.is_stopping_work() && !has_lost_lease_ && workload_processes_->takes_kill_notice();
+}
+
+void Keeper::send_kill_notice() {
+  const auto kill_at = awaits_lease_loss() ? core_.unplanned_kill_at() : std::nullopt;
+  if (!kill_at) return;
+  has_lost_lease_ = true;
+  const Duration left = *kill_at - host_.now();
+  if (left > Duration{0} && left < kill_notice_max) workload_processes_->send_kill_notice(*kill_at);
+}
+
 void Keeper::kill_node() {
   was_node_hung_ = !forced_by_signal_;
   const std::string why = was_node_hung_ ? inspector_.describe() : std::string{};
@@ -406,6 +421,7 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
     also_at(host_.now() + poll_interval(last_beat_->promise));
   if (is_killing()) also_at(host_.now() + kill_poll_interval(failed_kills_));
   if (!is_killing()) also_at(standby_kill_at_);
+  if (!is_killing() && awaits_lease_loss()) also_at(core_.sigterm_at());
   also_at(leftovers_until_);
   host_.wake_at(at);
 }

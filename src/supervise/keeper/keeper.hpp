@@ -57,6 +57,9 @@ class Keeper {
   /// How long processes can outlive a foreground command, such as the `tee` that writes its log.
   static constexpr Duration leftovers_timeout = std::chrono::seconds{2};
 
+  /// With at least this much time until SIGKILL, systemd stops a service's units itself.
+  static constexpr Duration kill_notice_max = std::chrono::seconds{1};
+
   /// `workload` defines the programs that the node can start while it is the goose, if any.
   Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, LogPhrases phrases = {});
 
@@ -111,6 +114,8 @@ class Keeper {
   void kill_leftovers();
   void report_unkillable();
   void step(const Event& event);
+  [[nodiscard]] bool awaits_lease_loss() const;
+  void send_kill_notice();
   void kill_node();
   void schedule_wakeup(std::optional<Instant> at);
   void log_exit();
@@ -136,6 +141,7 @@ class Keeper {
   std::string end_cause_;  ///< DUCK_CAUSE for the last hook, from BeginWork or StopWork.
   /// The time limit of the last hook. None: there is no such hook.
   std::optional<Duration> hook_timeout_;
+  bool has_lost_lease_ = false;  ///< send_kill_notice() has dealt with the current work.
   StateMachine<CleanupStates> cleanup_;
   /// When to kill the processes that have outlived a foreground command. None: there are none.
   std::optional<Instant> leftovers_until_;

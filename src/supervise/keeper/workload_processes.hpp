@@ -48,6 +48,13 @@ class WorkloadProcesses {
 
   /// Sends SIGTERM to all running programs, according to their os::KillMode.
   void terminate_all();
+  /// True if the command is running, and send_kill_notice() can tell it something.
+  [[nodiscard]] bool takes_kill_notice() const {
+    return workload_.takes_kill_notice && is_running(ProgramKind::command);
+  }
+  void send_kill_notice(Instant kill_at) const {
+    os::Containment::send_kill_notice(process(ProgramKind::command), kill_at);
+  }
   /// Sends a signal to the command's main process only.
   void signal(int number) const;
   [[nodiscard]] bool is_foreground() const { return workload_.is_foreground; }

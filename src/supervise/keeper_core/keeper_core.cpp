@@ -151,8 +151,12 @@ Instant KeeperCore::work_deadline() const {
   return work_.is(Stage::runs) ? last : std::min(work_deadline_, last);
 }
 
-/// The time at which a command whose lease is not renewed gets SIGTERM.
 Instant KeeperCore::sigterm_at() const { return sigterm_time(last_lease_end_, promise_, grace_); }
+
+std::optional<Instant> KeeperCore::unplanned_kill_at() const {
+  const bool has_lease = lease_end_ && !is_superseded_ && now_ < sigterm_at();
+  return work_.is(Stage::ends) && !killed_early_ && !has_lease ? sigkill_at() : std::nullopt;
+}
 
 /// Without a takeover delay, the addresses are removed once the command is dead. With a takeover
 /// delay, they are removed at the time when the command would have been killed without it, because

@@ -212,6 +212,11 @@ class KeeperCore {
   /// True if the current work has a warm command, which outlives the work if the on-duck hook
   /// succeeds in time.
   [[nodiscard]] bool is_warm() const { return has_work() && is_warm_; }
+  /// The time at which a command whose lease is not renewed gets SIGTERM.
+  [[nodiscard]] Instant sigterm_at() const;
+  /// When the stopping command gets SIGKILL, if its lease has run low or is lost. None: the command
+  /// is not stopping, or the lease of a planned stop is still being renewed.
+  [[nodiscard]] std::optional<Instant> unplanned_kill_at() const;
 
  private:
   using Stage = WorkStages::State;
@@ -239,7 +244,6 @@ class KeeperCore {
   [[nodiscard]] std::optional<Instant> node_hang_deadline() const;
   [[nodiscard]] bool node_is_gone() const { return node_killed_ || node_ended_; }
   [[nodiscard]] Instant work_deadline() const;
-  [[nodiscard]] Instant sigterm_at() const;
   [[nodiscard]] std::optional<Instant> addresses_end_at() const;
   [[nodiscard]] std::optional<Instant> sigkill_at() const;
   [[nodiscard]] std::optional<Instant> wake_at() const;

@@ -41,6 +41,22 @@ TEST(Work, is_killed_before_the_lease_expires_if_the_node_is_starved_of_cpu) {
   EXPECT_EQ(keeper.run(10s), "");
 }
 
+TEST(Work, has_an_unplanned_kill_only_once_its_lease_has_run_low_or_is_lost) {
+  const auto kill_at = [](Duration now, const Event& event) {
+    KeeperCore core;
+    static_cast<void>(core.step(at(10ms), as_goose(1000ms)));
+    static_cast<void>(core.step(at(20ms), WorkBegan{250ms}));
+    static_cast<void>(core.step(at(now), event));
+    return core.unplanned_kill_at();
+  };
+  EXPECT_EQ(kill_at(729ms, as_goose(1000ms)), std::nullopt);
+  EXPECT_EQ(kill_at(730ms, as_goose(1000ms)), at(980ms));
+  EXPECT_EQ(kill_at(100ms, Beat{.promise = promise}), at(350ms));
+  EXPECT_EQ(kill_at(100ms, EndWork{.limit = at(300ms)}), std::nullopt);
+  EXPECT_EQ(kill_at(730ms, EndWork{.limit = at(8s)}), at(980ms));
+  EXPECT_EQ(kill_at(100ms, EndWork{.limit = at(300ms), .is_superseded = true}), at(300ms));
+}
+
 // If the keeper and its node are both stalled, the kernel kills the keeper and all its programs at
 // Effects::dead_by.
 TEST(Work, has_a_kill_deadline_5_ms_before_the_current_lease_expires) {
