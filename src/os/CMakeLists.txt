@@ -3,7 +3,7 @@ add_library(ddg_os STATIC
   open_files.cpp process/pid_namespace.cpp process/processes.cpp process/program.cpp text_file.cpp thread.cpp usage.cpp
   async_writer.cpp platform.cpp process/output_pipe.cpp process/side_packets.cpp run_directory.cpp
   diagnostics.cpp process/check_command.cpp process/shell_advice.cpp process/priority.cpp
-  process/interrupt_detector.cpp process/process_tree.cpp process/seccomp.cpp)
+  process/interrupt_detector.cpp process/process_tree.cpp process/seccomp.cpp process/terminator.cpp)
 target_link_libraries(ddg_os PUBLIC ddg_raft)
 ddg_allow_exceptions(thread.cpp)
 

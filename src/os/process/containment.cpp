@@ -178,6 +178,15 @@ void Containment::signal(pid_t program, int number) {
   if (::kill(-program, number) != 0 || number == SIGKILL) ::kill(program, number);
 }
 
+void Containment::terminate_groups(pid_t program) {
+  terminator_.begin(program);
+  signal(program, SIGTERM);
+}
+
+bool Containment::terminate_orphans(const std::vector<pid_t>& known) {
+  return terminator_.terminate_orphans(other_children(getpid(), known));
+}
+
 void Containment::send_kill_notice(pid_t program, Instant kill_at) {
   sigqueue(program, SIGTERM, {.sival_int = kill_notice_value(kill_at)});
 }

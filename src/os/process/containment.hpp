@@ -20,6 +20,7 @@
 #include "os/process/process_tree.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/program.hpp"
+#include "os/process/terminator.hpp"
 
 namespace duckduckgoose::os {
 
@@ -92,6 +93,10 @@ class Containment {
   /// Signals the process group of a program from start(). SIGKILL is also sent directly to the main
   /// process, in case it has left the group.
   static void signal(pid_t program, int number);
+  /// Sends SIGTERM to the program's group, and to others as Terminator::begin() does.
+  void terminate_groups(pid_t program);
+  /// Calls Terminator::terminate_orphans() with the caller's children that are not in `known`.
+  [[nodiscard]] bool terminate_orphans(const std::vector<pid_t>& known);
   /// Sends a kill notice (kill_notice.hpp) to the program's main process.
   static void send_kill_notice(pid_t program, Instant kill_at);
   /// Kills a running program, its group, and the descendants that have left the group, as those of
@@ -161,6 +166,7 @@ class Containment {
   std::vector<Process> spared_children_;
   std::optional<Cgroup> cgroup_;
   std::vector<Cgroup> unit_cgroups_;  ///< From add_unit_cgroup(), most recent first.
+  Terminator terminator_;
   /// Shared between the chooser and every process that it forks.
   struct Shared {
     std::atomic<pid_t> forbidden_pid = 0;  ///< The process barred from starting programs. 0: none.

@@ -12,12 +12,14 @@
 #include <cstdlib>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
 #include "os/memory.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/processes.hpp"
+#include "os/process/terminator.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -67,16 +69,23 @@ Forked fork_into_namespace() {
   const bool ends_group = settings.kill_mode == KillMode::group;
   bool is_stopping = false;
   std::optional<int> exit_code;
-  // When the init process exits, the kernel kills everything else in the namespace. So if the whole
-  // process group was sent SIGTERM, wait for its other members even after the program itself has
-  // exited.
-  while (!exit_code || (is_stopping && ends_group && kill(-program, 0) == 0)) {
+  Terminator terminator;
+  // When the init process exits, the kernel kills everything else in the namespace. So wait for all
+  // processes that get SIGTERM, even after the program itself has exited.
+  const auto are_others_stopping = [&] {
+    if (!is_stopping || !ends_group) return false;
+    return kill(-program, 0) == 0 || (settings.terminates_other_groups &&
+                                      terminator.terminate_orphans(children_of(getpid())));
+  };
+  while (!exit_code || are_others_stopping()) {
     siginfo_t from{};
     const int signal = sigwaitinfo(&awaited, &from);
     if (signal < 0) continue;
     if (signal != SIGCHLD) {
       const bool is_of_keeper = from.si_pid == 0;  // from outside the namespace
-      is_stopping = is_stopping || (signal == SIGTERM && is_of_keeper);
+      const bool begins_stop =
+          signal == SIGTERM && is_of_keeper && !std::exchange(is_stopping, true);
+      if (begins_stop && settings.terminates_other_groups) terminator.begin(program);
       kill(signal == SIGTERM && ends_group ? -program : program, signal);
       continue;
     }

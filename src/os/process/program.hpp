@@ -32,6 +32,8 @@ struct Program {
   /// The program becomes the terminal's foreground job.
   bool takes_terminal = false;
   KillMode kill_mode = KillMode::group;
+  /// The processes that have left the group get SIGTERM too: see Terminator.
+  bool terminates_other_groups = false;
   /// The descriptor that receives standard output and standard error. -1: both are inherited.
   int output_fd = -1;
   /// main()'s argv, which the init process of a PID namespace erases from its title. Empty: it

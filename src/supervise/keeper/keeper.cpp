@@ -309,7 +309,7 @@ void Keeper::kill_leftovers() {
   const bool has_drained =
       cleanup_.is(Cleanup::draining) &&
       (leftovers_until_ ? !has_draining_orphans || host_.now() >= *leftovers_until_
-                        : !workload_processes_->is_group_stopping());
+                        : !workload_processes_->drain(node_));
   if (has_drained) set_cleanup(Cleanup::killing);
   if (!is_killing()) return;
   if (std::exchange(leftovers_until_, std::nullopt)) {

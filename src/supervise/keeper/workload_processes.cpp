@@ -57,6 +57,7 @@ std::expected<void, std::string> WorkloadProcesses::start(ProgramKind kind) {
        .keeps_input = workload_.is_foreground,
        .takes_terminal = workload_.is_foreground && os::has_terminal_to_itself(),
        .kill_mode = kind == ProgramKind::command ? workload_.kill_mode : os::KillMode::group,
+       .terminates_other_groups = kind == ProgramKind::command && terminates_other_groups(),
        .output_fd = is_captured ? workload_.health_output->write_end() : -1,
        .main_args = workload_.main_args},
       workload_.main_args.empty() ? nullptr : detect_ctrl_c);
@@ -76,13 +77,15 @@ std::expected<void, std::string> WorkloadProcesses::start_standby(
   return started;
 }
 
-void WorkloadProcesses::terminate(pid_t program) const {
+void WorkloadProcesses::terminate(pid_t program) {
   const bool is_command = program == process(ProgramKind::command);
   if (is_command && workload_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
+  if (is_command && terminates_other_groups())
+    return workload_.containment.terminate_groups(program);
   os::Containment::signal(program, SIGTERM);
 }
 
-Duration WorkloadProcesses::stop_standby() const {
+Duration WorkloadProcesses::stop_standby() {
   terminate(process(ProgramKind::command));
   return *workload_.warm_stop_timeout;
 }
@@ -135,14 +138,19 @@ bool WorkloadProcesses::has_command_group() const {
          os::Containment::has_group(last_command_);
 }
 
-bool WorkloadProcesses::is_group_stopping() const {
-  return workload_.kill_mode == os::KillMode::group && has_command_group();
+bool WorkloadProcesses::drain(pid_t node) {
+  if (workload_.kill_mode == os::KillMode::group && has_command_group()) return true;
+  return terminates_other_groups() && workload_.containment.terminate_orphans(known_children(node));
+}
+
+std::vector<pid_t> WorkloadProcesses::known_children(pid_t node) const {
+  std::vector<pid_t> known{processes_.begin(), processes_.end()};
+  known.push_back(node);
+  return known;
 }
 
 bool WorkloadProcesses::has_orphans(pid_t node) const {
-  std::vector<pid_t> known{processes_.begin(), processes_.end()};
-  known.push_back(node);
-  return workload_.containment.has_orphans(known) ||
+  return workload_.containment.has_orphans(known_children(node)) ||
          workload_.containment.left_orphans(last_reaped_);
 }
 

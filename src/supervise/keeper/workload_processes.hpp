@@ -31,7 +31,7 @@ class WorkloadProcesses {
   [[nodiscard]] std::expected<void, std::string> start_standby(
       std::vector<std::string> environment);
   /// Sends SIGTERM to the standby, and returns how long it has to exit.
-  Duration stop_standby() const;
+  Duration stop_standby();
   /// Makes kill_all() kill the standby too, until a new standby starts.
   void kill_standby() { kills_standby_ = true; }
 
@@ -69,9 +69,10 @@ class WorkloadProcesses {
   [[nodiscard]] std::optional<ProgramKind> on_reaped(pid_t child);
   [[nodiscard]] bool is_running(ProgramKind kind) const { return process(kind) != 0; }
   [[nodiscard]] bool is_any_running() const;
-  /// True if the command has exited, but processes in its group are still shutting down. Always
-  /// false with os::KillMode::mixed, where those processes are not sent SIGTERM.
-  [[nodiscard]] bool is_group_stopping() const;
+  /// Call it repeatedly once a stopping command has exited. Returns true while its other processes
+  /// are still shutting down, and sends SIGTERM to those whose turn has come. Always false with
+  /// os::KillMode::mixed, where those processes are not sent SIGTERM.
+  [[nodiscard]] bool drain(pid_t node);
 
   /// True if the last program to exit (see on_reaped()) left processes running. The workload's
   /// other programs and the process `node` are ignored.
@@ -96,7 +97,12 @@ class WorkloadProcesses {
   void remove_containment() const { workload_.containment.remove(); }
 
  private:
-  void terminate(pid_t program) const;
+  void terminate(pid_t program);
+  [[nodiscard]] bool terminates_other_groups() const {
+    return workload_.kill_mode == os::KillMode::group && !workload_.is_foreground;
+  }
+  /// The keeper's children that are not orphans.
+  [[nodiscard]] std::vector<pid_t> known_children(pid_t node) const;
   [[nodiscard]] bool has_command_group() const;
   [[nodiscard]] std::vector<std::string> argv_of(ProgramKind kind) const;
   [[nodiscard]] pid_t& process(ProgramKind kind) { return processes_.at(std::size_t(kind)); }

@@ -25,6 +25,30 @@ signal.sigwait({signal.SIGTERM})
 os.kill(worker, signal.SIGUSR1)
 os.waitpid(worker, 0)
 """
+# Like PostgreSQL, this gives its worker a process group of its own.
+SUPERVISOR = """
+import os, signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM, signal.SIGUSR1})
+if (worker := os.fork()) == 0:
+    signal.sigwait({signal.SIGUSR1})
+    was_hit = signal.SIGTERM in signal.sigpending()
+    print("worker was hit" if was_hit else "worker has finished", file=open(sys.argv[1], "a"))
+    sys.exit()
+os.setpgid(worker, worker)
+print("idle", file=open(sys.argv[1], "a"), flush=True)
+signal.sigwait({signal.SIGTERM})
+os.kill(worker, signal.SIGUSR1)
+os.waitpid(worker, 0)
+"""
+# This worker needs a moment after SIGTERM, in which it would notice a second one.
+WORKER = """
+import signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+print("idle", file=open(sys.argv[1], "a"), flush=True)
+signal.sigwait({signal.SIGTERM})
+again = signal.sigtimedwait({signal.SIGTERM}, 0.3)
+print("worker was hit" if again else "worker has finished", file=open(sys.argv[1], "a"), flush=True)
+"""
 
 
 class KillMode(RunnersTest):
@@ -45,6 +69,37 @@ class KillMode(RunnersTest):
     def test_default_mode_sends_sigterm_to_all_processes(self):
         node = self.run_one("--stop-timeout", "2s", cmd=self.line.split())
         self.assertEqual(self.stop(node), "worker was hit")
+
+    def stop_with(self, level, script):
+        """Runs and stops a shell script, in which {} stands for the command line of `pool`."""
+        self.need(level)
+        return self.stop(self.run_one("--contain", level, "--stop-timeout", harness.LONG,
+                                      cmd=["sh", "-c", script.format(self.line)]))
+
+    def test_default_mode_sends_one_sigterm_to_a_process_that_has_left_the_group(self):
+        self.pool.write_text(WORKER)
+        for level in "sweep", "pidns":
+            for script in ("setsid {}; true", "trap : TERM; setsid {}; true",
+                           "setsid --fork {}; exec sleep 1000"):
+                with self.subTest(level=level, script=script):
+                    self.assertEqual(self.stop_with(level, script), "worker has finished")
+
+    def test_default_mode_lets_a_supervisor_stop_the_children_in_its_other_groups(self):
+        self.pool.write_text(SUPERVISOR)
+        for level in "sweep", "pidns":
+            with self.subTest(level):
+                self.assertEqual(self.stop_with(level, "{}; true"), "worker has finished")
+
+    def test_mixed_mode_kills_a_process_that_has_left_the_group(self):
+        self.pool.write_text(WORKER)
+        for level in "sweep", "pidns":
+            with self.subTest(level):
+                self.need(level)
+                node = self.run_one("--contain", level, "--kill-mode", "mixed",
+                                    cmd=["sh", "-c", f"setsid {self.line}; true"])
+                self.until_line("idle")
+                self.assertEqual((node.stop(), self.book.read_text()), (0, "idle\n"))
+                self.book.write_text("")
 
     def test_mixed_mode_sends_sigterm_only_to_the_main_process_and_then_kills_the_rest(self):
         for level in "sweep", "pidns":
