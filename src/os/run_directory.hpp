@@ -19,7 +19,7 @@ class RunDirectory {
   static constexpr std::string_view unit_record = "unit.json";
   /// The control groups of the service's units, one per line, last unit first.
   static constexpr std::string_view cgroups_file = "group";
-  /// The takeover delay and the stop timeout, in microseconds.
+  /// The takeover delay, the stop timeout and the longest wait for dpkg, in microseconds.
   static constexpr std::string_view timeouts_file = "times";
   /// Exists from when the service's units start until they have completely stopped.
   static constexpr std::string_view started_file = "started";
@@ -30,6 +30,9 @@ class RunDirectory {
   static constexpr std::string_view failed_hook = "failed-hook";
   /// The note about the latest unit that was stopped while the service was meant to keep running.
   static constexpr std::string_view outside_stop = "outside-stop";
+  /// The files of systemd::UpgradeWait.
+  static constexpr std::string_view clean_stop = "clean-stop";
+  static constexpr std::string_view wait_end = "wait-end";
   /// A clause on how a unit failed in the service's last run. Missing: no unit has failed.
   static constexpr std::string_view unit_failure = "unit-failure";
   /// The subdirectory with the markers of oneshot units.

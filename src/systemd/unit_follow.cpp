@@ -25,6 +25,7 @@
 #include "systemd/unit_driver.hpp"
 #include "systemd/unit_group.hpp"
 #include "systemd/unit_sandbox.hpp"
+#include "systemd/upgrade_wait.hpp"
 
 namespace duckduckgoose::systemd {
 namespace {
@@ -33,6 +34,8 @@ using namespace std::chrono_literals;
 
 /// Stopping a oneshot unit does not make any process exit, so only polling systemd can detect it.
 constexpr Duration oneshot_poll_interval = 2s;
+
+constexpr Duration upgrade_poll_interval = 250ms;
 
 volatile std::sig_atomic_t has_sigterm = 0;
 
@@ -80,7 +83,8 @@ class UnitFollower {
     }
     TurnLog{name_}.begin();
     print_if_failed(os::RunDirectory{name_}.remove(os::RunDirectory::unit_failure));
-    for (bool can_continue = apply(group_.begin()); can_continue;) {
+    await_upgrade();
+    for (bool can_continue = has_sigterm != 0 || apply(group_.begin()); can_continue;) {
       if (has_new_sigterm()) {
         backoff_ = unit_backoff_min;
         if (!apply(
@@ -100,6 +104,23 @@ class UnitFollower {
  private:
   [[nodiscard]] bool has_new_sigterm() const { return has_sigterm != 0 && !group_.is_leaving(); }
   [[nodiscard]] bool has_oneshot() const { return std::ranges::any_of(units_, &Unit::is_oneshot); }
+
+  /// See UpgradeWait. The wait also ends if the package starts the unit itself.
+  void await_upgrade() {
+    const UpgradeWait upgrade{name_};
+    const auto stop = upgrade.take_stop();
+    if (!stop || stop->unit >= units_.size()) return;
+    const Instant end = stop->at + times_.upgrade_wait_max();
+    const auto must_wait = [end] {
+      return has_sigterm == 0 && os::now() < end && UpgradeWait::is_dpkg_running();
+    };
+    if (!must_wait()) return;
+    upgrade.set_end(end);
+    config::print_error("waiting for dpkg, which might be upgrading " + units_[stop->unit].name);
+    while (must_wait() && (!poll() || polled_[stop->unit].report.has_ended()))
+      wait(upgrade_poll_interval);
+    upgrade.set_end(os::now());
+  }
 
   /// True if a unit's work might be running, regardless of what systemd would report.
   [[nodiscard]] bool might_have_work() const { return has_oneshot() || !populated().empty(); }
@@ -150,6 +171,8 @@ class UnitFollower {
     };
     const auto ended = std::ranges::find_if(polled_, &UnitReport::has_ended, &PolledUnit::report);
     if (ended == polled_.end() || std::ranges::any_of(polled_, has_crashed)) return;
+    UpgradeWait{name_}.record(
+        {.unit = static_cast<std::size_t>(ended - polled_.begin()), .at = os::now()});
     const auto written = os::RunDirectory{name_}.write(
         os::RunDirectory::outside_stop,
         fmt::format("{0} was stopped by hand or exited at {1}, which restarts service {2}; to "

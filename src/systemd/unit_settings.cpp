@@ -9,6 +9,7 @@
 #include "config/workload.hpp"
 #include "os/run_directory.hpp"
 #include "raft/text.hpp"
+#include "systemd/upgrade_wait.hpp"
 #include "wire/error.hpp"
 
 namespace duckduckgoose::systemd {
@@ -134,6 +135,7 @@ void add_units(std::span<const Unit> units, const config::Values& values,
   settings.read_unit_failure = [directory] {
     return directory.read(os::RunDirectory::unit_failure);
   };
+  settings.read_wait_end = [wait = UpgradeWait{runner.name}] { return wait.end(); };
   for (const Unit& it : units) {
     if (!it.is_oneshot) workload.containment.add_unit_cgroup(os::Cgroup::at(it.cgroup));
   }

@@ -133,7 +133,8 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
                       .keeper_is_silent = keeper.is_silent(),
                       .watchdog_has_killed = fallback_ && fallback_->has_killed(),
                       .check_output = check_output_,
-                      .unit_failure = unit_failure_};
+                      .unit_failure = unit_failure_,
+                      .wait_end = wait_end_};
   const Effects effects = supervisor_.step(inputs, event);
   for (std::size_t i = 0; i < timer_count; ++i) {
     const auto& at = effects.wake_at.at(i);
@@ -304,6 +305,7 @@ void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
   }
   if (exit && exit->kind == keeper::ProgramKind::command && context_.workload->read_unit_failure)
     unit_failure_ = context_.workload->read_unit_failure();
+  if (exit && context_.workload->read_wait_end) wait_end_ = context_.workload->read_wait_end();
   if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
     if (!result->ok) vip_monitor_->poll_now();  // needed to determine the cause
     post(Supervisor::AddressResult{result->ok, vip_monitor_->has_local_conflict()});

@@ -131,6 +131,7 @@ class SupervisorDriver {
   std::optional<net::ReadWatch> check_watch_;  ///< Drains the output of a running health check.
   std::string check_output_;                   ///< See Inputs::check_output.
   std::string unit_failure_;                   ///< See Inputs::unit_failure.
+  std::optional<Instant> wait_end_;            ///< See Inputs::wait_end.
   /// The checks that have ever received a redirect, keyed by variable name. The value is true if
   /// the check's last run received one.
   std::map<std::string, bool> redirected_checks_;

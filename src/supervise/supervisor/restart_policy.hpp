@@ -71,6 +71,13 @@ class RestartPolicy {
     command_started_at_ = now;
     if (has_checks_ && !starting_since_) starting_since_ = now;
   }
+  /// The command has only been waiting until `until`, so its uptime and its start timeout count
+  /// from then.
+  void on_command_wait(Instant until) {
+    if (until <= command_started_at_) return;
+    if (starting_since_) *starting_since_ += until - command_started_at_;
+    command_started_at_ = until;
+  }
   /// Records an exit of the command, and updates the backoff. Returns true if the command is in a
   /// crash loop, in which case another machine should take over.
   [[nodiscard]] bool on_command_exit(Instant now, int exit_code) {

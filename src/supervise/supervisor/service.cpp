@@ -178,8 +178,13 @@ void Service::enter_running(Step& step) {
   health_.start(step);
 }
 
+void Service::note_wait(const Step& step) {
+  if (step.in.wait_end) policy_.on_command_wait(std::min(*step.in.wait_end, step.in.now));
+}
+
 void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
   const int exit_code = exit.exit_code;
+  note_wait(step);
   if (is_active() || is_warm_) note_exit(step, exit);
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
   const bool recurs = is_log_throttled_ && bad_exits_ > 1 && !state_.is(State::stopping);

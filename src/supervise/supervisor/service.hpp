@@ -99,6 +99,7 @@ class Service {
   void on_warm_command_lost(Step& step, int exit_code);
   void on_health_timer(Step& step) { health_.on_timer(step); }
   void on_check_exit(Step& step, const keeper::ProgramExited& exit) {
+    note_wait(step);
     health_.on_exit(step, exit, policy_);
   }
   void on_check_dead(Step& step) { health_.on_dead(step); }
@@ -153,6 +154,7 @@ class Service {
   [[nodiscard]] Duration hook_timeout(const Step& step) const;
   void on_command_start(Step& step);
   void enter_running(Step& step);
+  void note_wait(const Step& step);
   void note_exit(Step& step, const keeper::ProgramExited& exit);
   void restart_or_offer(Step& step, int exit_code);
 

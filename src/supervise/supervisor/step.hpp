@@ -49,6 +49,8 @@ struct Inputs {
   std::string_view check_output{};   ///< The tail of the output of the last finished health check.
   /// A clause on how a unit failed in the command's last run. Empty: that is unknown.
   std::string_view unit_failure{};
+  /// Until when the command waits or has waited for a package upgrade, before it starts its units.
+  std::optional<Instant> wait_end{};
 
   /// True if this machine holds a lease that has neither expired nor been revoked.
   [[nodiscard]] bool may_run() const { return lease && !lease->revocation && now < lease->until; }

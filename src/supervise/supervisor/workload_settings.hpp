@@ -53,6 +53,8 @@ struct WorkloadSettings {
   std::string unit{};
   /// Reads Inputs::unit_failure. Set only with a `unit`.
   std::function<std::string()> read_unit_failure{};
+  /// Reads Inputs::wait_end. Set only with a `unit`.
+  std::function<std::optional<Instant>()> read_wait_end{};
   bool uses_store = false;  ///< The lease is a record in an external store.
   /// A clause on why no nftables rules guard the virtual IPs. Empty: they are guarded.
   std::string why_unguarded{};

@@ -35,6 +35,17 @@ TEST(RestartPolicy, doubles_the_start_timeout_after_each_unsuccessful_start) {
   }
 }
 
+TEST(RestartPolicy, does_not_count_the_time_for_which_the_command_has_waited) {
+  RestartPolicy policy = started_policy();
+  for (Instant now{}; now <= Instant{1min}; now += 2s) {
+    policy.on_command_wait(now);
+    EXPECT_FALSE(policy.on_check_result(now, false));
+  }
+  policy.on_command_wait(Instant{1s});  // from an earlier run
+  EXPECT_EQ(policy.uptime(Instant{61s}), 1s);
+  EXPECT_EQ(moves_after(policy, Instant{1min}), 10s);
+}
+
 TEST(RestartPolicy, stops_tolerating_failed_checks_once_a_check_has_passed) {
   RestartPolicy policy = started_policy();
   EXPECT_FALSE(policy.on_check_result(Instant{1s}, false));
