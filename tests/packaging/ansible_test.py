@@ -254,7 +254,8 @@ class ChangedService(RoleTest):
 
         self.services["mail"]["DUCK_READY"] = "test -e /run/ready"
         files = self.files()
-        self.assertIn("+DUCK_READY=test -e /run/ready", self.play("--check", "--diff"))
+        self.assertIn("+DUCK_READY=test -e /run/ready", self.play(
+            "--check", "--diff", "--extra-vars", '{"duckduckgoose_private": []}'))
         self.assertEqual((self.files(), self.invocations(MAIL)), (files, before))
         self.play_fails("no machine can take over", *QUICKLY)
         self.assertEqual(self.starts(), starts)
@@ -350,6 +351,7 @@ class Passwords(RoleTest):
     FILES = f"/etc/default/{NODE} /etc/{NODE}/names.d/mail /etc/{NODE}/names.d/web"
 
     def test_are_not_printed_and_their_files_are_private(self):
+        self.variables["duckduckgoose_private"] = []
         settings = self.variables["duckduckgoose_settings"]
         settings |= {"DUCK_PORT": 4100, "DUCK_ON_CHANGE": self.encrypted("true 'TOKEN' \"1\"")}
         self.hosts["a"] = self.hosts["b"] = {"vault_word": self.encrypted("TOKEN2")}
@@ -373,6 +375,17 @@ class Passwords(RoleTest):
         before = self.invocations()
         self.play_privately("600 600 600")
         self.assertEqual(self.invocations(), before)
+
+    def test_are_private_by_default_but_readable_by_the_runners_user(self):
+        self.variables["word"] = "TOKEN"  # As from a wholly encrypted file.
+        self.services["mail"] = {"CMD": "PASSWORD={{ word }} exec sleep infinity"}
+        self.variables["duckduckgoose_jobs"]["backup"]["command"] = "true {{ word }}"
+        self.on_each(f"cd /etc/systemd/system; mkdir -p {NODE}@mail.service.d {NODE}.service.d; "
+                     f"printf '[Service]\\nUser=admin\\n' >{NODE}@mail.service.d/user.conf; "
+                     f"printf '[Service]\\nPrivateUsers=no\\n' >{NODE}.service.d/names.conf")
+        self.play_privately("644 600 600")
+        self.assertEqual(self.a.run(f"stat --format=%U {self.FILES}").split(),
+                         ["root", "admin", "root"])
 
     def play_privately(self, modes):
         output = self.play("-vvv", "--diff")

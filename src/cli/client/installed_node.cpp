@@ -117,6 +117,12 @@ std::uint16_t installed_port() {
   return port_in(config::settings_file).value_or(wire::port_default);
 }
 
+bool has_second_cluster() {
+  return std::ranges::any_of(files_in("/etc/default"), [usual = installed_port()](const auto& it) {
+    return port_in(it).value_or(usual) != usual;
+  });
+}
+
 std::string node_unit_name(std::uint16_t port) {
   if (port == wire::port_default) return "duckduckgoose";
   constexpr std::size_t bytes_max = 65536;  // larger files are skipped

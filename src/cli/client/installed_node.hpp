@@ -25,6 +25,9 @@ void find_installed_node(ParsedCommand& call);
 /// The installed node's port: DUCK_PORT in /etc/default/duckduckgoose, or else the default port.
 [[nodiscard]] std::uint16_t installed_port();
 
+/// True if a file in /etc/default sets another port than the installed node's.
+[[nodiscard]] bool has_second_cluster();
+
 /// The name of the systemd unit that runs the node on this port. The node of a second cluster has
 /// its own unit (docs/operating.md). For example, the unit `report` keeps its settings in
 /// /etc/default/report and its data in /var/lib/report. Returns "duckduckgoose" if no such file

@@ -203,10 +203,11 @@ Expected<int> run_node(const ParsedCommand& call) {
     for (const std::string& it : work->private_warnings())
       config::print_problem(&call.command, call.values, LogLevel::warn, it);
   }
-  settings->read_runner_port = [usual = installed_port()](const std::string& name) {
-    const bool is_readable =
-        access((std::string{config::names_directory} + "/" + name).c_str(), R_OK) == 0;
-    return is_readable ? systemd::configured_port(name, usual) : std::nullopt;
+  settings->read_runner_port = [usual = installed_port(),
+                                is_only_cluster = !has_second_cluster()](const std::string& name) {
+    if (access((std::string{config::names_directory} + "/" + name).c_str(), R_OK) == 0)
+      return systemd::configured_port(name, usual);
+    return errno == EACCES && is_only_cluster ? std::optional{usual} : std::nullopt;
   };
   settings->read_takeover_delay = systemd::configured_takeover_delay;
   settings->is_packaged = call.values.environment()

@@ -7,7 +7,7 @@ duckduckgoose_settings: {}
 duckduckgoose_host_settings: {}
 duckduckgoose_services: {}
 duckduckgoose_jobs: {}
-duckduckgoose_private: []
+duckduckgoose_private: [services, jobs]
 duckduckgoose_upgrade_runners: false
 duckduckgoose_allow_downgrade: false
 duckduckgoose_allow_unsigned: false

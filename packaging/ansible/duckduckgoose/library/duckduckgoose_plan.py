@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import pwd
 import re
 import stat
 import time
@@ -52,23 +53,43 @@ def has_custom_endpoint(text: str) -> bool:
             or settings.get("DUCK_LISTEN", "").strip("[]") not in WILDCARDS)
 
 
-def protection(module: AnsibleModule, unit: str, path: pathlib.Path, text: str) -> dict[str, Any]:
-    """Chooses the file's mode, and whether the play must avoid printing its old and new text."""
+def reader_of(unit: str, properties: dict[str, str]) -> int | None:
+    """The ID of the user who has to read the unit's file. None: that user has no fixed ID."""
+    if not service_of(unit):
+        return 0  # systemd reads the node's file.
+    user = properties.get("User") or "0"
+    if properties.get("DynamicUser") == "yes":
+        return None
+    try:
+        return int(user) if user.isdigit() else pwd.getpwnam(user).pw_uid
+    except KeyError:
+        return None
+
+
+def protection(module: AnsibleModule, unit: str, path: pathlib.Path, text: str,
+               reader: int | None) -> dict[str, Any]:
+    """Chooses the file's mode and owner, and whether the play must avoid printing its text."""
     old_mode = path.stat().st_mode & 0o777 if path.exists() else 0o644
+    old_owner = path.stat().st_uid if path.exists() else 0
     old_text = path.read_text("utf-8", errors="replace") if path.exists() else ""
     secrets = [text[start:end] for start, end in module.params["vault_spans"][unit]]
     # Someone might rely on the mode of a file that already has these values.
     has_new_secret = any(it not in old_text for it in secrets)
     is_needed = not service_of(unit) and has_custom_endpoint(text)
     is_private = module.params["private"] or (has_new_secret and not is_needed)
-    mode = 0o600 if is_private and old_mode & stat.S_IROTH else old_mode
-    if secrets and mode & stat.S_IROTH:
+    mode = 0o600 if is_private and old_mode & stat.S_IROTH and reader is not None else old_mode
+    owner = reader if reader and not mode & (stat.S_IRGRP | stat.S_IROTH) else old_owner
+    if is_private and mode & stat.S_IROTH:
+        module.warn(f"all users can read {path}, because the user of {unit} has no fixed ID; "
+                    "create that user to make the file private")
+    elif secrets and mode & stat.S_IROTH:
         kind = "services" if service_of(unit) else "settings"
         price = ", but then only root's commands find the node without --node" if is_needed else ""
         module.warn(f"all users can read a Vault value in {path}; to prevent that, add `{kind}` to "
                     f"duckduckgoose_private{price}")
-    return {"mode": f"{mode:04o}", "needs_chmod": path.exists() and mode != old_mode,
-            "is_hidden": bool(secrets) or not mode & stat.S_IROTH}
+    return {"mode": f"{mode:04o}", "owner": str(owner),
+            "needs_chmod": path.exists() and (mode, owner) != (old_mode, old_owner),
+            "is_hidden": is_private or bool(secrets) or not mode & stat.S_IROTH}
 
 
 def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
@@ -87,7 +108,7 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
     # A node without a goose does not have to wait for its turn. Otherwise, the role could never
     # correct the setting that keeps the node out of the cluster.
     is_serving = is_running and (bool(service) or sees_goose(node))
-    access = protection(module, unit, path, text)
+    access = protection(module, unit, path, text, reader_of(unit, properties))
     option = f"--name {service}" if service else "--node-file"
     wrapper = WITHOUT_QUOTATIONS if access["is_hidden"] else ""
     return {

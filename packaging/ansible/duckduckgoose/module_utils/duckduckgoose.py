@@ -45,7 +45,7 @@ class Node:
     def properties(self, unit: str) -> dict[str, str]:
         _, output, _ = self._module.run_command(
             ["systemctl", "show", "--property=ActiveState,UnitFileState,MainPID",
-             "--property=ExecMainStartTimestamp", f"{unit}.service"],
+             "--property=ExecMainStartTimestamp,User,DynamicUser", f"{unit}.service"],
             environ_update={"TZ": "UTC"})
         return dict(line.split("=", 1) for line in output.splitlines())
 

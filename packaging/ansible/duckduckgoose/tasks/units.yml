@@ -22,6 +22,7 @@
       ansible.builtin.file:
         path: "{{ unit.path }}"
         mode: "{{ unit.mode }}"
+        owner: "{{ unit.owner }}"
       loop: "{{ _ddg_plan.units | selectattr('needs_chmod') | list }}"
       loop_control: &unit
         loop_var: unit

@@ -5,6 +5,7 @@
     content: "{{ _ddg_files[unit.name] }}"
     dest: "{{ unit.path }}"
     mode: "{{ unit.mode }}"
+    owner: "{{ unit.owner }}"
     validate: "{{ unit.validate }}"
   loop: "{{ _ddg_written | rejectattr('is_hidden') | list }}"
   loop_control: &unit {loop_var: unit, label: "{{ unit.path }}"}

@@ -352,6 +352,21 @@ class Units(StatesTest):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
         self.assertIn("has not started", self.until_findings("name_nowhere"))
 
+    def test_a_private_file_hides_such_a_runner_only_beside_a_second_cluster(self):
+        self.file.touch()
+        self.file.chmod(0)
+        for has_second_cluster in False, True:
+            node = self.node()
+            node.wrapper = "setpriv", "--bounding-set=-dac_override,-dac_read_search"
+            ports = {"duckduckgoose": node.port, "report": node.port + has_second_cluster}
+            for name, port in ports.items():
+                settings = pathlib.Path("/etc/default", name)
+                settings.write_text(f"DUCK_PORT={port}\n")
+                self.addCleanup(settings.unlink, missing_ok=True)
+            harness.until("the node is the goose", node.start().is_goose)
+            self.assertEqual("has not started" in node.command("status", "--all")[1],
+                             not has_second_cluster)
+
     def test_a_runner_that_could_not_write_its_record_is_reported_as_not_started(self):
         pathlib.Path("/run/duckduckgoose-names", self.name).mkdir(parents=True, exist_ok=True)
         self.test_a_runner_that_is_enabled_but_has_not_started_is_reported()
