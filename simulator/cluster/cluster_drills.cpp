@@ -47,10 +47,11 @@ void ClusterChaos::drill() {
   if (!goose || plan_.has_programs) return;  // a hook could take longer
   const wire::Status status = cluster_.status(*goose);
   if (status.voters != status.voters_connected) return;
-  if (names_ && names_->are_everywhere() && prng_.below(2) == 0) {
+  const bool has_plain_names = names_ && names_->are_everywhere() && !names_->has_defaults();
+  if (has_plain_names && prng_.below(2) == 0) {
     return lose_holder(*goose, milliseconds{status.promise_ms.value_or(0)});
   }
-  if (names_ && names_->are_everywhere() && prng_.below(2) == 0) {
+  if (has_plain_names && prng_.below(2) == 0) {
     return pause_holder(*goose, milliseconds{status.promise_ms.value_or(0)});
   }
   if (plan_.is_rolled) return roll();

@@ -23,6 +23,8 @@ constexpr Duration slow_hook = milliseconds{1000};
 constexpr std::string_view warm_name = "web";
 /// This name has a takeover delay, and its command can take longer than that to stop.
 constexpr std::string_view delayed_name = "report";
+/// With add_defaults(), this name has a default delay, and might share `delayed_name`'s address.
+constexpr std::string_view default_name = "mail";
 
 }  // namespace
 
@@ -59,6 +61,25 @@ Duration NameChecker::delay_of(const std::string& name) {
   return milliseconds{name == delayed_name ? 400 : 0};
 }
 
+void NameChecker::add_defaults(bool may_share_vip) {
+  has_defaults_ = true;
+  shares_vip_ = may_share_vip && prng_.below(2) == 0;
+}
+
+void NameChecker::apply_defaults(const std::string& name, supervise::WorkloadSettings& settings) {
+  if (name == default_name && prng_.below(2) == 0) {
+    settings.takeover_delay = names::delay_default;
+    settings.is_delay_default = true;
+  }
+  if (shares_vip_ && name != warm_name)
+    settings.programs.addresses = {{.text = "10.0.9.8", .interface = "eth0", .is_guarded = true}};
+}
+
+Instant NameChecker::stopping_until() const {
+  return has_defaults_ ? std::max(stopping_until_, cluster_.world.now()) + 2 * names::delay_default
+                       : stopping_until_;
+}
+
 void NameChecker::start() {
   for (const SimCluster::Duck& duck : cluster_.ducks()) {
     for (const std::string& name : all()) {
@@ -67,6 +88,7 @@ void NameChecker::start() {
         at->second = &cluster_.add_runner(duck.machine, name);
         supervise::WorkloadSettings& settings = *at->second->settings.workload;
         settings.takeover_delay = delay_of(name);
+        if (has_defaults_) apply_defaults(name, settings);
         if (name == warm_name) {
           settings.programs.on_goose = name + " up";
           settings.programs.on_duck = name + " down";
@@ -143,7 +165,8 @@ fake::Behaviour NameChecker::behaviour_of(const fake::Program& program) {
   const Duration more = is_calm_ ? Duration{0} : 2 * delay_of(program.what.argv.back());
   fake::Behaviour command{.stops_after = prng_.up_to(longest_stop + more)};
   if (is_calm_) return command;
-  if (prng_.below(4) == 0) command.stops_after.reset();
+  const bool needs_default = has_defaults_ && program.what.argv.back() == default_name;
+  if (prng_.below(4) == 0 || needs_default) command.stops_after.reset();
   if (prng_.below(4) == 0) command.runs_for = prng_.up_to(longest_command);
   return command;
 }
@@ -220,7 +243,10 @@ std::string NameChecker::running_twice() const {
 std::string NameChecker::who_is_missing() const {
   std::string missing;
   for (const std::string& name : all()) {
-    if (!holder_of(name)) missing += (missing.empty() ? "" : ", ") + name;
+    const bool is_displaced =
+        shares_vip_ && name != warm_name &&
+        (holder_of(std::string{default_name}) || holder_of(std::string{delayed_name}));
+    if (!holder_of(name) && !is_displaced) missing += (missing.empty() ? "" : ", ") + name;
   }
   return missing.empty() ? missing : "no machine has " + missing;
 }

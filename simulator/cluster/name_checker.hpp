@@ -26,14 +26,20 @@ class NameChecker {
   NameChecker(SimCluster& cluster, ClusterChecker& checker, Prng prng,
               std::function<void(const std::string&)> on_line);
 
+  /// Gives one name a default takeover delay, but only on some machines. In some runs, that name
+  /// also shares a virtual IP with another (docs/protocol.md, rules N19 and N20).
+  void add_defaults(bool may_share_vip);
+  [[nodiscard]] bool has_defaults() const { return has_defaults_; }
+
   /// Starts all stopped runners, as a service manager would.
   void start();
   /// Injects a fault into one of the runners or its keeper.
   void act(Duration promise);
   /// Stops injecting faults into the runners. Commands also stop exiting on their own.
   void calm();
-  /// The latest time until which a stopped runner might wait for its command.
-  [[nodiscard]] Instant stopping_until() const { return stopping_until_; }
+  /// The latest time until which a stopped runner might wait for its command, or a goose for a
+  /// default delay.
+  [[nodiscard]] Instant stopping_until() const;
   /// True if every machine competes for every name.
   [[nodiscard]] bool are_everywhere() const { return are_everywhere_; }
   /// A sentence that lists the names without a holder. Empty: there are none.
@@ -60,6 +66,7 @@ class NameChecker {
 
  private:
   [[nodiscard]] static std::string name_in(const std::string& word);
+  void apply_defaults(const std::string& name, supervise::WorkloadSettings& settings);
   void hear(const std::string& line);
 
   struct Command {
@@ -83,6 +90,8 @@ class NameChecker {
   std::set<std::size_t> standbys_;    ///< The machines that are running the --warm command.
   std::map<std::string, Turn> last_;  ///< The last turn of each name.
   bool are_everywhere_;
+  bool has_defaults_ = false;
+  bool shares_vip_ = false;
   bool is_calm_ = false;
   bool has_paused_ = false;  ///< A machine's clock has stopped during this run.
   Instant stopping_until_;

@@ -30,6 +30,16 @@ void HolderSearch::check_vips(const State& state) {
   }
 }
 
+void HolderSearch::check_shared_vip(const State& state) {
+  int users = 0;
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const HolderMachine& machine = machines_[state.machines.at(place)];
+    for (std::size_t name = 0; name < world_.names; ++name)
+      users += machine.has_shared_vip.at(name) && machine.runs(name) ? 1 : 0;
+  }
+  if (users > 1) violate("one owner", "two services have the virtual IP", state);
+}
+
 /// No clock stops in these worlds, so a turn with a valid lease is always the latest (N16, N18).
 void HolderSearch::check_superseded(const State& state) {
   for (std::size_t place = 0; place < world_.machines; ++place) {
@@ -69,6 +79,7 @@ bool HolderSearch::runs(const State& state, std::size_t place, std::size_t name)
 void HolderSearch::check(const State& state) {
   check_siblings(state);
   check_vips(state);
+  check_shared_vip(state);
   check_superseded(state);
   for (std::size_t name = 0; name < world_.names; ++name) {
     std::string holders;
@@ -85,7 +96,7 @@ void HolderSearch::check(const State& state) {
 
 bool HolderSearch::is_settled(const State& state) const {
   if (state.first_name == Switch::enabled) return are_all_held(state);
-  return state.first_name == Switch::stopped;
+  return state.first_name == Switch::stopped && (!world_.shares_vip || are_all_held(state));
 }
 
 /// The command of a disabled name exits once its runner has been told to stop it.
@@ -98,15 +109,17 @@ void HolderSearch::obey_ends(State& state) {
   note_stop(state);
 }
 
+/// Names that share a virtual IP count as one.
 bool HolderSearch::are_all_held(const State& state) const {
+  std::size_t held = 0;
   for (std::size_t name = 0; name < world_.names; ++name) {
     bool is_held = false;
     for (std::size_t place = 0; place < world_.machines; ++place) {
       is_held = is_held || runs(state, place, name);
     }
-    if (!is_held) return false;
+    held += is_held ? 1 : 0;
   }
-  return true;
+  return held >= (world_.shares_vip ? 1 : world_.names);
 }
 
 /// Checks liveness once the faults stop: nodes restart, voters elect and all messages arrive. Only
@@ -131,7 +144,7 @@ void HolderSearch::check_that_names_get_holders(State state) {
   }
   const std::size_t steps = (world_.was_longer ? steps_to_holders_after_change : steps_to_holders) *
                                 world_.steps_of_promise / 2 +
-                            world_.delay;
+                            world_.delay + world_.default_delay;
   for (std::size_t step = 0; !violation_; ++step) {
     if (state.allocator == none && state.are_free) lead(state, step % world_.machines);
     constexpr int rounds = 3;
@@ -171,9 +184,9 @@ std::uint64_t HolderSearch::print_of_state(const State& state) {
   return print_of(state.machines, state.mail, state.allocator, state.old_allocator, state.tokens,
                   left.time, left.questions, left.repeats, left.elections, left.crashes,
                   left.machines, left.ends, left.handovers, left.switches, left.renewals,
-                  left.resets, left.strays, left.moves, state.witness, state.first_name, state.step,
-                  state.term, state.goose, state.old_goose, state.old_term, state.renewed,
-                  state.are_free, state.can_prove, state.promise);
+                  left.resets, left.strays, left.moves, left.lists, left.edits, state.witness,
+                  state.first_name, state.step, state.term, state.goose, state.old_goose,
+                  state.old_term, state.renewed, state.are_free, state.can_prove, state.promise);
 }
 
 std::vector<HolderSearch::Index> HolderSearch::path_to_last() const {
@@ -247,6 +260,12 @@ std::string HolderSearch::text_of(const State& state) const {
       return "the witness loses its memory";
     case Move::Kind::stray:
       return "the witness alone acknowledges a heartbeat";
+    case Move::Kind::hear:
+      return node + " hears the goose's list of default delays";
+    case Move::Kind::save:
+      return node + " saves its default delays";
+    case Move::Kind::edit:
+      return "on " + node + ", " + holder_name(1) + " gets the address of " + holder_name(0);
     case Move::Kind::disable:
       return "an operator disables " + holder_name(0);
     case Move::Kind::enable:

@@ -41,9 +41,11 @@ Instant clock_at(bool is_fast, std::size_t step, int steps_of_promise) {
 }
 
 HolderMachines::Index HolderMachines::begin(std::size_t place, bool is_fast) {
-  HolderMachine machine{.place = static_cast<std::uint8_t>(place),
-                        .is_fast = is_fast,
-                        .is_unguarded = world_.unguarded == place && !world_.loses_guard};
+  HolderMachine machine{
+      .place = static_cast<std::uint8_t>(place),
+      .is_fast = is_fast,
+      .is_unguarded = world_.unguarded == place && !world_.loses_guard,
+      .has_shared_vip = {world_.shares_vip, world_.shares_vip && world_.limits.edits == 0}};
   if (world_.has_siblings) {
     for (names::RunnerLease& runner : machine.runners) {
       runner.on_response({.token = Token{1}, .cluster_id = cluster});
@@ -86,7 +88,18 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
     machine.runners.front() = {};
     machine.is_unguarded = true;
     link(machine, now, 0);
+  } else if (event.kind == Kind::hear) {
+    const auto& heard = std::get<HolderList>(mails_[event.detail].content);
+    machine.agent->on_delay_list(now, heard.term, heard.list);
+  } else if (event.kind == Kind::save) {
+    machine.saved_delays = machine.agent->echoes().names();
+  } else if (event.kind == Kind::edit) {
+    machine.agent->detach(now, line_of(machine, 1));
+    machine.runners.back() = {};
+    machine.has_shared_vip.back() = true;
+    link(machine, now, 1);
   }
+  if (machine.agent && !machine.must_save()) machine.agent->on_delays_saved(machine.saved_delays);
   talk(machine, now);
   const Step result{keep(std::move(machine)), question};
   step_of_.add(key, steps_.keep(result, key));
@@ -98,9 +111,11 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
 void HolderMachines::start(HolderMachine& machine, Instant now) const {
   ++machine.starts;
   machine.agent.emplace(
-      names::NameAgent::Options{.starts = machine.starts,
-                                .cluster = cluster,
-                                .promise = holder_promise * (world_.was_longer ? 2 : 1)},
+      names::NameAgent::Options{
+          .starts = machine.starts,
+          .cluster = cluster,
+          .promise = holder_promise * (world_.was_longer ? 2 : 1),
+          .echoes = names::DelayEchoes{world_.delay_times(), machine.saved_delays}},
       now);
   if (world_.has_siblings && machine.starts > 1) return;
   for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
@@ -109,18 +124,33 @@ void HolderMachines::start(HolderMachine& machine, Instant now) const {
 }
 
 void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t slot) const {
+  const bool is_default = has_default_delay(machine);
+  std::vector<std::string> vips;
+  if (world_.shares_vip)
+    vips.emplace_back(machine.has_shared_vip.at(slot) ? "10.0.0.7" : "10.0.0.8");
   machine.is_linked.at(slot) = machine.agent->attach(
       now, line_of(machine, slot), holder_name(world_.name_of(slot)), names::priority_default,
-      world_.delay * fast_step, machine.is_unguarded);
+      (is_default ? world_.default_delay : world_.delay) * fast_step, machine.is_unguarded,
+      is_default, std::move(vips));
+}
+
+bool HolderMachines::has_default_delay(const HolderMachine& machine) const {
+  return world_.default_delay > 0 && machine.place + 1U == world_.machines;
+}
+
+/// When the command's processes are dead: once the lease and the takeover delay have expired.
+Instant HolderMachines::killed_at(const names::RunnerLease& runner) const {
+  const auto safe = [](int steps) {
+    return std::max(Duration{0}, minus_clock_drift(steps * fast_step));
+  };
+  return std::max(*runner.until() + safe(world_.delay),
+                  runner.delayed_until().value_or(Instant{}) + safe(world_.default_delay));
 }
 
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
-  const Duration takeover_delay =
-      std::max(Duration{0}, minus_clock_drift(world_.delay * fast_step));
   for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
     names::RunnerLease& runner = machine.runners.at(slot);
-    // Once the lease and the takeover delay have expired, the command's processes are dead.
-    if (runner.until() && now >= *runner.until() + takeover_delay) stop(runner);
+    if (runner.until() && now >= killed_at(runner)) stop(runner);
     if (!machine.is_linked.at(slot)) {
       // The runner's node has exited, so the runner tries to reconnect.
       if (machine.agent && !runner.until() && !world_.has_siblings) link(machine, now, slot);
@@ -145,7 +175,8 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
 HolderMachines::Index HolderMachines::keep(HolderMachine machine) {
   const std::uint64_t print =
       print_of(machine.place, machine.is_fast, machine.starts, machine.agent, machine.runners,
-               machine.is_linked, machine.is_unguarded, machine.vip_until);
+               machine.is_linked, machine.is_unguarded, machine.vip_until, machine.saved_delays,
+               machine.has_shared_vip);
   return kept_.keep(std::move(machine), print);
 }
 

@@ -23,11 +23,17 @@ inline constexpr std::size_t holder_names_max = 2;
 /// A clock's reading after `step` steps.
 [[nodiscard]] Instant clock_at(bool is_fast, std::size_t step, int steps_of_promise = 2);
 
+/// The part of a heartbeat that concerns default delays.
+struct HolderList {
+  Term term{};
+  names::DelayList list{};
+};
+
 /// A message between a node and the goose.
 struct HolderMail {
   std::uint8_t node = 0;  ///< The node that sends the request or receives the response.
   std::uint8_t step = 0;  ///< The time step in which the message was sent.
-  std::variant<names::RenewRequest, names::RenewResponse> content{};
+  std::variant<names::RenewRequest, names::RenewResponse, HolderList> content{};
 };
 
 /// Interns values: stores each distinct value once and assigns it an index.
@@ -60,9 +66,14 @@ struct HolderMachine {
   std::array<bool, holder_names_max> is_linked{};
   /// When the virtual IP disappears, if the machine died during a turn.
   Instant vip_until{};
+  std::vector<std::string> saved_delays{};  ///< The file `delayed`.
+  /// Whether the runner of each name has the virtual IP that the names share.
+  std::array<bool, holder_names_max> has_shared_vip{};
 
   /// True if the command is alive, even if it is stopping after its lease expired.
   [[nodiscard]] bool runs(std::size_t name) const { return runners.at(name).until().has_value(); }
+  /// True if the node's default delays differ from those on its disk.
+  [[nodiscard]] bool must_save() const { return agent && agent->echoes().names() != saved_delays; }
 };
 
 /// All per-machine states that a search has reached. Steps are memoised, because the same machine
@@ -74,7 +85,20 @@ class HolderMachines {
 
   /// An event at one machine. `detail` is a runner, a term or a message.
   struct Event {
-    enum class Kind : std::uint8_t { time, read, ask, crash, die, start, link, end, lose_guard };
+    enum class Kind : std::uint8_t {
+      time,
+      read,
+      ask,
+      crash,
+      die,
+      start,
+      link,
+      end,
+      lose_guard,
+      hear,
+      save,
+      edit
+    };
     Kind kind = Kind::time;
     Index detail = 0;
   };
@@ -95,6 +119,8 @@ class HolderMachines {
  private:
   void start(HolderMachine& machine, Instant now) const;
   void link(HolderMachine& machine, Instant now, std::size_t slot) const;
+  [[nodiscard]] bool has_default_delay(const HolderMachine& machine) const;
+  [[nodiscard]] Instant killed_at(const names::RunnerLease& runner) const;
   void talk(HolderMachine& machine, Instant now) const;
   [[nodiscard]] Index keep(HolderMachine machine);
 

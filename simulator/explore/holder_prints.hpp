@@ -22,21 +22,34 @@ namespace duckduckgoose::sim {
 /// The members of each struct that Hasher supports.
 inline auto parts(const Incarnation& it) { return std::tie(it.id, it.starts); }
 inline auto parts(const Tenure& it) { return std::tie(it.term, it.token); }
+inline auto parts(const names::Echo& it) { return std::tie(it.confirms, it.own_delay); }
+inline auto parts(const names::DelayLister::Listed& it) { return std::tie(it.since, it.until); }
+inline auto parts(const names::DelayEchoes::Heard& it) {
+  return std::tie(it.is_saved, it.unlisted_at);
+}
+inline auto parts(const names::DelayLister& it) { return it.state(); }
+inline auto parts(const names::VipOwners& it) { return it.state(); }
+inline auto parts(const names::DelayEchoes& it) { return it.state(); }
+inline auto parts(const HolderList& it) {
+  return std::tie(it.term, it.list.version, it.list.names);
+}
 inline auto parts(const names::Claim& it) {
   return std::tie(it.name, it.is, it.token, it.priority, it.delay, it.stopped, it.blocks, it.link,
-                  it.last_resort, it.keeps_vip, it.lapsed);
+                  it.last_resort, it.keeps_vip, it.lapsed, it.default_delay, it.echo, it.vips);
 }
 inline auto parts(const names::RenewRequest& it) {
   return std::tie(it.number, it.term, it.as, it.list);
 }
-inline auto parts(const names::Grant& it) { return std::tie(it.name, it.token, it.late); }
+inline auto parts(const names::Grant& it) {
+  return std::tie(it.name, it.token, it.late, it.delayed);
+}
 inline auto parts(const names::OtherTurn& it) { return std::tie(it.name, it.token); }
 inline auto parts(const names::RenewResponse& it) {
   return std::tie(it.number, it.lasts, it.yours, it.end, it.promise, it.elsewhere);
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
   return std::tie(it.holder, it.token, it.until, it.late, it.given_up_by, it.must_move, it.stopping,
-                  it.delay, it.is_granted, it.full_grant_length);
+                  it.delay, it.is_granted, it.full_grant_length, it.vips, it.had_unlisted_vips);
 }
 inline auto parts(const names::NameAllocator::LastTurn& it) {
   return std::tie(it.token, it.must_move, it.before_election, it.successor, it.expired_on);
@@ -44,16 +57,17 @@ inline auto parts(const names::NameAllocator::LastTurn& it) {
 inline auto parts(const names::NameAllocator::Block& it) { return std::tie(it.until, it.turn); }
 inline auto parts(const names::NameAllocator::Node& it) {
   return std::tie(it.who, it.number, it.list_number, it.list, it.last_request_at, it.transport,
-                  it.has_request, it.is_urgent, it.blocks);
+                  it.has_request, it.is_urgent, it.blocks, it.has_restarted);
 }
 inline auto parts(const names::NameAgent::Entry::AttachedRunner& it) {
-  return std::tie(it.id, it.priority, it.attached_at);
+  return std::tie(it.id, it.priority, it.attached_at, it.vips);
 }
 inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.last_request_at, it.turn, it.token, it.until,
                   it.first_granted_at, it.late, it.must_end, it.is_over, it.ended_at, it.held_until,
                   it.is_end_deferred, it.delay, it.blocks, it.is_stopped, it.is_inherited, it.link,
-                  it.last_resort, it.keeps_vip_after, it.is_superseded, it.repeats_left);
+                  it.last_resort, it.keeps_vip_after, it.is_superseded, it.repeats_left,
+                  it.default_delay, it.is_delayed, it.vips, it.vips_after);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }

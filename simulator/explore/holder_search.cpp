@@ -20,6 +20,8 @@ HolderSearch::HolderSearch(const HolderWorld& world)
     : world_(world),
       disabled_{{.name = holder_name(0), .delay = world.delay * fast_step}},
       machines_(world, mails_) {
+  for (std::size_t place = 0; place < world.machines; ++place)
+    voters_.push_back({.id = id_of(place, 0), .address = {}});
   witnesses_.keep({}, print_of(names::GrantHistory{}));
   for (std::size_t clocks = 0; clocks < std::size_t{1} << world.machines; ++clocks) {
     State first{.promise = world.was_longer ? Promise::is_long : Promise::is_short};
@@ -27,8 +29,8 @@ HolderSearch::HolderSearch(const HolderWorld& world)
       first.machines.at(place) = machines_.begin(place, (clocks >> place & 1U) != 0);
     }
     lead(first, world.comes_late ? 1 : 0);
-    const std::size_t wait =
-        (world.was_longer ? 4U : 2U) * world.steps_of_promise + 1 + world.delay;
+    const std::size_t wait = (world.was_longer ? 4U : 2U) * world.steps_of_promise + 1 +
+                             world.delay + world.default_delay;
     while (first.step < wait) pass(first, true);
     first.mail.fill(none);
     for (std::size_t place = world.machines; place-- > (world.comes_late ? 1U : 0U);) {
@@ -40,6 +42,7 @@ HolderSearch::HolderSearch(const HolderWorld& world)
       deliver_all(first);
     }
     if (world.loses_guard) move_machine(first, *world.unguarded, {HolderEvent::Kind::lose_guard});
+    if (world.default_delay > 0) confirm_default_delay(first);
     first.left = world.limits;
     add(first);
   }
@@ -80,6 +83,9 @@ void HolderSearch::go_on_from(Index index) {
     const bool may_die = !world_.unguarded || (machine.is_unguarded && machine.runs(0));
     if (may_die && left.machines > 0) try_move(index, Kind::die, place);
     if (!is_up) try_move(index, Kind::start, place);
+    if (is_up && is_led && left.lists > 0) try_move(index, Kind::hear, place);
+    if (machine.must_save()) try_move(index, Kind::save, place);
+    if (is_up && left.edits > 0 && !machine.runs(1)) try_move(index, Kind::edit, place);
     for (std::size_t slot = 0; slot < world_.runners(); ++slot) {
       if (is_up && !machine.is_linked.at(slot)) try_move(index, Kind::link, place, slot);
       if (machine.runs(slot) && left.ends > 0) try_move(index, Kind::end, place, slot);
@@ -178,6 +184,14 @@ void HolderSearch::make(State& state, Move move) {
     case Move::Kind::stray:
       --left.strays;
       return hear_heartbeat(state);
+    case Move::Kind::hear:
+      --left.lists;
+      return hear_list(state, move.place);
+    case Move::Kind::save:
+      return move_machine(state, move.place, {HolderEvent::Kind::save});
+    case Move::Kind::edit:
+      --left.edits;
+      return move_machine(state, move.place, {HolderEvent::Kind::edit});
   }
   std::unreachable();
 }
@@ -250,6 +264,36 @@ void HolderSearch::hear_heartbeat(State& state) {
   witness.on_heartbeat(Term{state.term}, Round{}, is_cautious,
                        time_at(true, state.step) + holder_promise);
   keep_witness(state, std::move(witness));
+}
+
+void HolderSearch::hear_list(State& state, std::size_t place) {
+  const HolderMail mail{
+      .content = HolderList{Term{state.term}, allocators_[state.allocator].delay_list()}};
+  move_machine(state, place, {HolderEvent::Kind::hear, mails_.keep(mail, print_of(mail))});
+}
+
+/// The request overtakes all messages in flight.
+void HolderSearch::ask_at_once(State& state, std::size_t place) {
+  Index& index = state.machines.at(place);
+  const HolderMachines::Step step =
+      machines_.after(index, state.step, {HolderEvent::Kind::ask, state.term});
+  index = step.next;
+  if (step.question != none) read(state, step.question);
+}
+
+/// Ends with a renewal that allows the extra time, or else at a time when a renewal is due.
+void HolderSearch::confirm_default_delay(State& state) {
+  pass(state, true);
+  for (std::size_t place = world_.machines - world_.confirmed; place < world_.machines; ++place) {
+    hear_list(state, place);
+    move_machine(state, place, {HolderEvent::Kind::save});
+    ask_at_once(state, place);
+    deliver_all(state);
+  }
+  if (world_.confirmed < world_.machines) return pass(state, true);
+  if (!machines_[state.machines.at(world_.machines - 1)].runners.front().delayed_until())
+    violate("extra time", "all voters have confirmed the default delay, but it is not granted",
+            state);
 }
 
 void HolderSearch::keep_witness(State& state, names::GrantHistory witness) {
@@ -340,10 +384,12 @@ void HolderSearch::lead(State& state, std::size_t place) {
     const auto left = witness.grants_left(time_at(true, state.step), promise);
     if (left || state.term == 1) earlier.end = now + left.value_or(Duration{0});
   }
-  names::NameAllocator allocator{tenure, promise, now, earlier};
+  names::NameAllocator allocator{tenure, promise, now, earlier, world_.delay_times()};
   const std::uint64_t print = print_of(allocator);
   state.allocator = allocators_.keep(std::move(allocator), print);
   hear_heartbeat(state);  // It grants nothing before a quorum has acknowledged its configuration.
+  if (!machines_[state.machines.at(place)].agent->echoes().heard().empty())
+    ask_at_once(state, place);
 }
 
 void HolderSearch::end_tenure(State& state) { state.allocator = none; }
@@ -394,7 +440,8 @@ names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) c
           .disabled = std::span{disabled_}.first(state.first_name == Switch::enabled ? 0 : 1),
           // A goose on the older protocol never limits its grants, just like a goose that has
           // warned its voters of unlimited grants.
-          .confirmed_at = world_.older == state.goose ? Instant::max() : renewed};
+          .confirmed_at = world_.older == state.goose ? Instant::max() : renewed,
+          .voters = voters_};
 }
 
 void HolderSearch::note_stop(State& state) const {

@@ -67,7 +67,10 @@ class HolderSearch {
       enable,
       move_name,
       reset,
-      stray
+      stray,
+      hear,
+      save,
+      edit
     };
     Kind kind = Kind::begin;
     std::uint8_t place = 0;
@@ -126,6 +129,9 @@ class HolderSearch {
   void lead(State& state, std::size_t place);
   void move_name(State& state, std::size_t target);
   void hear_heartbeat(State& state);
+  void hear_list(State& state, std::size_t place);
+  void ask_at_once(State& state, std::size_t place);
+  void confirm_default_delay(State& state);
   void keep_witness(State& state, names::GrantHistory witness);
   void end_tenure(State& state);
   void crash(State& state, std::size_t place, bool whole_machine);
@@ -143,6 +149,7 @@ class HolderSearch {
   void obey_ends(State& state);
   void check(const State& state);
   void check_vips(const State& state);
+  void check_shared_vip(const State& state);
   void check_superseded(const State& state);
   void check_siblings(const State& state);
   void check_that_names_get_holders(State state);
@@ -154,6 +161,7 @@ class HolderSearch {
 
   const HolderWorld& world_;
   std::vector<DisabledName> disabled_;  ///< The list while the first name is disabled.
+  std::vector<Member> voters_;
   Kept<HolderMail> mails_;
   HolderMachines machines_;
   Kept<names::NameAllocator> allocators_;

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "names/default_delays.hpp"
 #include "raft/lease.hpp"
 
 namespace duckduckgoose::sim {
@@ -28,6 +29,8 @@ struct HolderTally {
   /// The witness acknowledges a heartbeat that does not reach a quorum.
   std::uint8_t strays = 0;
   std::uint8_t moves = 0;  ///< An operator moves the first name, with or without a target.
+  std::uint8_t lists = 0;  ///< A node hears the goose's list of default delays.
+  std::uint8_t edits = 0;  ///< A waiting runner of the second name gets the first name's address.
   bool operator==(const HolderTally&) const = default;
 };
 
@@ -76,7 +79,15 @@ struct HolderWorld {
   /// Each machine has two runners for its only name, like the workers of a web server. Both have
   /// had a turn long ago, and after a restart of their node they reconnect in any order.
   bool has_siblings = false;
+  /// The default takeover delay in time steps. Only the last machine's runner has it, and every
+  /// machine is a voter (docs/protocol.md, rule N19).
+  std::uint8_t default_delay = 0;
+  /// How many voters, from the last one, have confirmed that delay before the search begins.
+  std::uint8_t confirmed = 0;
+  /// Both names have the same virtual IP (rule N20). With `edits`, only an edited runner has it.
+  bool shares_vip = false;
 
+  [[nodiscard]] names::DelayTimes delay_times() const;
   /// The number of runners on each machine.
   [[nodiscard]] std::size_t runners() const { return has_siblings ? 2 : names; }
   /// The index of the name that a runner wants.

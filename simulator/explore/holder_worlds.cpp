@@ -206,9 +206,63 @@ constexpr auto all_holder_worlds = std::to_array<HolderWorld>({
      .is_prompt = true,
      .unguarded = 1,
      .claims_lapses = true},
+    {.name = "names_default_delay",
+     .limits = {.time = 5, .questions = 3, .elections = 1, .crashes = 1, .lists = 1},
+     .stops_silently = true,
+     .is_prompt = true,
+     .default_delay = 3,
+     .confirmed = 1},
+    {.name = "names_default_delay_geese",
+     .limits = {.time = 5, .questions = 1, .elections = 2, .handovers = 2, .lists = 1},
+     .stops_silently = true,
+     .is_prompt = true,
+     .default_delay = 3,
+     .confirmed = 2},
+    {.name = "names_default_delay_crash",
+     .limits = {.time = 7, .questions = 1, .elections = 1, .crashes = 1, .ends = 1},
+     .stops_silently = true,
+     .is_prompt = true,
+     .default_delay = 3,
+     .confirmed = 2},
+    {.name = "names_default_delay_return",
+     .limits = {.time = 7, .questions = 2, .elections = 1, .renewals = 1, .lists = 1},
+     .stops_silently = true,
+     .has_witness = true,
+     .is_prompt = true,
+     .claims_lapses = true,
+     .default_delay = 3,
+     .confirmed = 2},
+    {.name = "names_shared_vip",
+     .names = 2,
+     .limits = {.time = 4, .questions = 2, .elections = 1, .ends = 1, .handovers = 1},
+     .is_prompt = true,
+     .shares_vip = true},
+    {.name = "names_shared_vip_delay",
+     .names = 2,
+     .limits = {.time = 7, .questions = 2, .elections = 1, .handovers = 1},
+     .delay = 2,
+     .stops_silently = true,
+     .is_prompt = true,
+     .shares_vip = true},
+    {.name = "names_shared_vip_disable",
+     .names = 2,
+     .limits =
+         {.time = 2, .questions = 2, .elections = 1, .ends = 1, .handovers = 1, .switches = 2},
+     .is_prompt = true,
+     .shares_vip = true},
+    {.name = "names_shared_vip_edit",
+     .names = 2,
+     .limits = {.questions = 3, .elections = 1, .ends = 1, .handovers = 1, .edits = 1},
+     .shares_vip = true},
 });
 
 }  // namespace
+
+/// A voter keeps a name for just over a grant and the delay, which is the least that N19 allows.
+names::DelayTimes HolderWorld::delay_times() const {
+  const Duration time = default_delay * fast_step;
+  return {.delay = time, .kept = names::grant_length(holder_promise) + time + fast_step};
+}
 
 const std::vector<HolderWorld>& holder_worlds() {
   static const std::vector<HolderWorld> worlds(all_holder_worlds.begin(), all_holder_worlds.end());

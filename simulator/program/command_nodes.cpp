@@ -1,3 +1,5 @@
+#include <utility>
+
 #include "cluster/cluster_chaos.hpp"
 #include "cluster/store_chaos.hpp"
 #include "core/seeds.hpp"
@@ -5,14 +7,31 @@
 
 namespace duckduckgoose::sim {
 
+namespace {
+
+/// Calls `run` with the type of ClusterChaos for the workload, and the command that replays a seed.
+template <class Run>
+auto with_chaos_for(Workload workload, Run run) {
+  switch (workload) {
+    case Workload::none:
+      return run.template operator()<ClusterChaos>("nodes --only");
+    case Workload::names:
+      return run.template operator()<ClusterNamesChaos>("nodes --names --only");
+    case Workload::defaults:
+      return run.template operator()<ClusterDefaultsChaos>("nodes --defaults --only");
+    case Workload::jobs:
+      return run.template operator()<ClusterJobsChaos>("nodes --jobs --only");
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
 int nodes(std::uint64_t seeds, std::uint64_t from, bool keeps_going, Workload workload) {
   Report report{"nodes"};
-  const std::uint64_t done =
-      workload == Workload::jobs
-          ? run_seeds<ClusterJobsChaos>("nodes --jobs --only", seeds, from, keeps_going, report)
-      : workload == Workload::names
-          ? run_seeds<ClusterNamesChaos>("nodes --names --only", seeds, from, keeps_going, report)
-          : run_seeds<ClusterChaos>("nodes --only", seeds, from, keeps_going, report);
+  const std::uint64_t done = with_chaos_for(workload, [&]<class Run>(const char* replay) {
+    return run_seeds<Run>(replay, seeds, from, keeps_going, report);
+  });
   const std::string liveness = report.liveness();
   if (!liveness.empty()) std::printf("%s\n", liveness.c_str());
   std::printf("%s\n", report.closing("seeds", done).c_str());
@@ -20,9 +39,8 @@ int nodes(std::uint64_t seeds, std::uint64_t from, bool keeps_going, Workload wo
 }
 
 int replay_nodes(std::uint64_t seed, Workload workload) {
-  if (workload == Workload::jobs) return replay_seed<ClusterJobsChaos>("nodes --jobs --only", seed);
-  return workload == Workload::names ? replay_seed<ClusterNamesChaos>("nodes --names --only", seed)
-                                     : replay_seed<ClusterChaos>("nodes --only", seed);
+  return with_chaos_for(
+      workload, [seed]<class Run>(const char* replay) { return replay_seed<Run>(replay, seed); });
 }
 
 int stores(std::uint64_t seeds, std::uint64_t from, bool keeps_going) {

@@ -18,7 +18,7 @@ int chaos(std::uint64_t seeds, std::uint64_t from, bool keeps_going, bool with_n
 int replay(std::uint64_t seed, bool with_names);
 
 /// What the machines run alongside their nodes.
-enum class Workload : std::uint8_t { none, names, jobs };
+enum class Workload : std::uint8_t { none, names, defaults, jobs };
 /// Like chaos() and replay(), but with complete nodes.
 int nodes(std::uint64_t seeds, std::uint64_t from, bool keeps_going, Workload workload);
 int replay_nodes(std::uint64_t seed, Workload workload);

@@ -23,6 +23,7 @@ constexpr std::string_view help =
   duckduckgoose-sim nodes [--seeds N] [--from S]  the same with whole nodes, as users run them;
                                                   --only SEED: one, with all that happens
                                                   --names: all machines want the same names;
+                                                  --defaults: with a default delay or a shared VIP;
                                                   --jobs: they run a scheduled job
   duckduckgoose-sim stores [--seeds N] [--from S]  runners that share a record in a store;
                                                   --only SEED: one, with all that happens
@@ -113,9 +114,10 @@ int chaos(Arguments arguments) {
 
 int nodes(Arguments arguments) {
   using enum duckduckgoose::sim::Workload;
-  const auto workload = arguments.take_flag("--names")  ? names
-                        : arguments.take_flag("--jobs") ? jobs
-                                                        : none;
+  const auto workload = arguments.take_flag("--names")      ? names
+                        : arguments.take_flag("--defaults") ? defaults
+                        : arguments.take_flag("--jobs")     ? jobs
+                                                            : none;
   if (const auto only = arguments.take("--only")) {
     const auto seed = number_in(*only);
     if (!seed) return wrong("--only is a seed, a number, not '" + *only + "'");

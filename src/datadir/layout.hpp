@@ -25,6 +25,8 @@ inline constexpr const char* unstopped_name = "unstopped";
 inline constexpr const char* history_name = "history";
 /// The file with the latest run of each scheduled job.
 inline constexpr const char* jobs_name = "jobs";
+/// The file that lists the services with a default takeover delay.
+inline constexpr const char* delayed_name = "delayed";
 
 inline constexpr std::string_view open_phrase = "open the data directory";
 inline constexpr std::string_view load_phrase = "load the state file";

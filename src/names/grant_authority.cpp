@@ -21,8 +21,13 @@ const Configuration* acknowledged_by_quorum(const Raft& raft) {
 std::optional<GrantAuthority> authority_of(const Raft& raft) {
   const Configuration* const config = acknowledged_by_quorum(raft);
   if (config == nullptr) return std::nullopt;
-  return GrantAuthority{*raft.lease_end(), config->promise, config->stamp.version, config->disabled,
-                        raft.leader()->lease.confirmed_at(*config, raft.self().id)};
+  return GrantAuthority{*raft.lease_end(),
+                        config->promise,
+                        config->stamp.version,
+                        config->disabled,
+                        raft.leader()->lease.confirmed_at(*config, raft.self().id),
+                        config->members,
+                        raft.links()};
 }
 
 }  // namespace duckduckgoose::names

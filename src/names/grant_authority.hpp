@@ -22,6 +22,8 @@ struct GrantAuthority {
   std::span<const DisabledName> disabled{};
   /// When the goose sent the newest heartbeat that a quorum has acknowledged.
   Instant confirmed_at{};
+  std::span<const Member> voters{};     ///< The voters in that configuration, including the goose.
+  std::span<const LinkedPeer> links{};  ///< The connected nodes, sorted by ID.
 };
 
 /// Returns this node's current authority to grant names. None: it is not the goose, or a quorum has

@@ -10,7 +10,7 @@
 #include "base/types.hpp"
 
 /// Support for many names (services) in one cluster. Each name, such as `mail` or `web`, is held by
-/// one machine at a time, which the goose chooses. N1 to N18 are rules in docs/protocol.md.
+/// one machine at a time, which the goose chooses. N1 to N20 are rules in docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It tracks which node holds each name, and grants free names.
 /// - GrantHistory: a voter's side. It tells the next goose when the earlier grants will expire.
@@ -95,6 +95,12 @@ inline constexpr Duration promise_max_with_names = std::chrono::seconds{5};
 
 /// The longest takeover delay of a name (docs/protocol.md, rule N10).
 inline constexpr Duration delay_max = std::chrono::minutes{5};
+/// The takeover delay of a service that needs time to stop but sets no delay (rule N19).
+inline constexpr Duration delay_default = std::chrono::seconds{10};
+
+/// The maximum number of virtual IPs in one claim, and in one request.
+inline constexpr std::size_t vips_max = 64;
+inline constexpr std::size_t claimed_vips_max = 2048;
 
 /// How a RenewRequest and its response are sent: piggybacked on heartbeats and their
 /// acknowledgements, or in separate frames.
@@ -133,6 +139,22 @@ enum class CarrierState : std::uint8_t {
 [[nodiscard]] constexpr CarrierState worst_target_link(CarrierState from) {
   return is_down(from) ? CarrierState::down : CarrierState::just_up;
 }
+
+/// The names with a default takeover delay, as a goose lists them in its heartbeats (rule N19).
+struct DelayList {
+  std::uint64_t version = 0;  ///< Increases whenever this goose changes the list.
+  std::vector<std::string> names{};
+  bool operator==(const DelayList&) const = default;
+};
+
+/// Marks a claim whose `delay` has been raised to `delay_default` because of a DelayList.
+struct Echo {
+  /// The version of the goose's latest list, if that has the name and the node has saved the name.
+  /// 0: the node does not confirm that.
+  std::uint64_t confirms = 0;
+  Duration own_delay{0};  ///< What Claim::delay would be otherwise.
+  bool operator==(const Echo&) const = default;
+};
 
 /// One name in a RenewRequest, with its state on the requesting node.
 struct Claim {
@@ -180,6 +202,10 @@ struct Claim {
   /// is not an operator's, so it can wait until such a spare has settled (docs/protocol.md, rule
   /// N9).
   bool dampened = false;
+  bool default_delay = false;  ///< The runner has `delay_default`, which nobody has set (rule N19).
+  std::optional<Echo> echo{};
+  /// The runner's virtual IPs that can have only one owner, sorted (rule N20). Not set with `over`.
+  std::vector<std::string> vips{};
   bool operator==(const Claim&) const = default;
 };
 
@@ -207,6 +233,7 @@ struct Grant {
   /// still be responding at one of the service's virtual IPs.
   bool late = false;
   bool after_lapse = false;  ///< The previous turn lapsed. This affects only messages.
+  bool delayed = false;  ///< Every later goose waits `delay_default` after this grant (rule N19).
   bool operator==(const Grant&) const = default;
 };
 

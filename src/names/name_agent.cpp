@@ -43,16 +43,31 @@ NameAgent::NameAgent(const Options& options, Instant now)
     : cluster_(options.cluster),
       promise_(options.promise),
       started_at_(now),
+      echoes_(options.echoes),
       last_number_(first_number(options.starts)),
       sent_at_(now),
       frames_since_(now) {}
 
 bool NameAgent::attach(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority,
-                       Duration delay, bool has_vip) {
+                       Duration delay, bool has_vip, bool default_delay,
+                       std::vector<std::string> vips) {
   expire(now);
-  if (!entries_.contains(name) && entries_.size() == names_max) return false;
-  entries_[name].runners.push_back({runner, priority, now, std::min(delay, delay_max), has_vip});
+  if (!has_room_for(name)) return false;
+  entries_[name].runners.push_back(
+      {runner, priority, now, std::min(delay, delay_max), has_vip, default_delay, std::move(vips)});
   return true;
+}
+
+/// A request has one claim for each entry and each echo.
+bool NameAgent::has_room_for(const std::string& name) const {
+  if (entries_.contains(name) || echoes_.heard().contains(name)) return true;
+  const auto is_extra = [this](const auto& it) { return !entries_.contains(it.first); };
+  const auto extra = static_cast<std::size_t>(std::ranges::count_if(echoes_.heard(), is_extra));
+  return entries_.size() + extra < names_max;
+}
+
+void NameAgent::on_delay_list(Instant now, Term term, const DelayList& list) {
+  echoes_.on_list(now, term, list, [this](const std::string& name) { return has_room_for(name); });
 }
 
 NameAgent::Entry* NameAgent::entry_of(RunnerId runner) {
@@ -94,6 +109,11 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   entry->stop = request.stop;
   entry->failed = request.failed;
   entry->delay = entry->runners.front().delay;
+  entry->default_delay = entry->runners.front().default_delay;
+  if (entry->vips != entry->runners.front().vips) {
+    entry->vips = entry->runners.front().vips;
+    entry->vips_after = last_number_;
+  }
   entry->blocks = request.blocks;
   entry->link = request.link;
   entry->last_resort = request.last_resort;
@@ -144,7 +164,8 @@ RunnerResponse NameAgent::grant_of(const Entry& entry) const {
           .promise = promise_,
           .cluster_id = cluster_,
           .late = entry.late,
-          .after_lapse = entry.after_lapse};
+          .after_lapse = entry.after_lapse,
+          .delayed = entry.is_delayed};
 }
 
 /// Adopts a command that kept running while this node restarted. Its grant remains valid, and this
@@ -162,6 +183,7 @@ void NameAgent::adopt_turn(Entry& entry, const RunnerRequest& request) {
   entry.turn = TurnState::runs;
   entry.token = *request.token;
   entry.until = until;
+  entry.is_delayed = false;
   entry.is_over = entry.is_stopped = entry.is_inherited = entry.is_superseded = false;
   entry.held_until = started_at_ + grant_length(promise_);
 }
@@ -231,7 +253,7 @@ void NameAgent::expire(Instant now) {
     }
     may_forget = may_forget || can_drop(now, entry);
   }
-  if (!may_forget || !is_confirmed_ || sent_claims_ != claims(now)) return;
+  if (!may_forget || !is_confirmed_ || sent_claims_ != claims(now, term_)) return;
   std::erase_if(entries_, [&](const auto& it) { return can_drop(now, it.second); });
 }
 
@@ -247,7 +269,10 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
                  .delay = entry.delay,
                  .blocks = true};
   }
-  Claim claim{.name = name, .priority = priority, .delay = entry.delay};
+  Claim claim{.name = name,
+              .priority = priority,
+              .delay = entry.delay,
+              .default_delay = entry.default_delay};
   if (entry.turn == TurnState::runs) {
     // A hung runner must lose the name, so stop renewing it.
     if (now >= entry.last_request_at + grant_length(promise_)) return {};
@@ -285,11 +310,17 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
   return claim;
 }
 
-std::vector<Claim> NameAgent::claims(Instant now) const {
+std::vector<Claim> NameAgent::claims(Instant now, Term term) const {
   std::vector<Claim> list;
+  std::size_t vips = 0;
   for (const auto& [name, entry] : entries_) {
-    if (auto claim = claim_of(now, name, entry)) list.push_back(std::move(*claim));
+    vips += entry.vips.size();
+    auto claim = claim_of(now, name, entry);
+    if (!claim) continue;
+    if (claim->is != ClaimState::over && vips <= claimed_vips_max) claim->vips = entry.vips;
+    list.push_back(std::move(*claim));
   }
+  echoes_.amend(list, term);
   return list;
 }
 
@@ -303,7 +334,7 @@ std::optional<RenewRequest> NameAgent::request(Instant now, Term term, Transport
     claims_request_ = 0;
     unanswered_count_ = 0;
   }
-  std::vector<Claim> list = claims(now);
+  std::vector<Claim> list = claims(now, term);
   if (list.empty() && sent_claims_.empty() && is_confirmed_) return {};
   RenewRequest request{.number = ++last_number_, .term = term};
   const bool knows = is_confirmed_ && claims_request_ != 0 && unanswered_count_ < unanswered_max;
@@ -348,8 +379,9 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
     if (known == entries_.end()) continue;
     Entry& entry = known->second;
     // A grant that was meant for an earlier runner with guarded virtual IPs must not go to a runner
-    // whose virtual IPs are unguarded (N15).
-    const bool is_informed = response.number > entry.keeps_vip_after;
+    // whose virtual IPs are unguarded (N15), or that has other ones (N20).
+    const bool is_informed =
+        response.number > entry.keeps_vip_after && response.number > entry.vips_after;
     if (entry.turn == TurnState::none && grant.token > entry.token && is_informed) {
       entry = {.runners = entry.runners,
                .is = entry.is,
@@ -358,7 +390,10 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
                .blocks = entry.blocks,
                .link = entry.link,
                .last_resort = entry.last_resort,
-               .keeps_vip_after = entry.keeps_vip_after};
+               .keeps_vip_after = entry.keeps_vip_after,
+               .default_delay = entry.default_delay,
+               .vips = entry.vips,
+               .vips_after = entry.vips_after};
       entry.turn = TurnState::offered;
       entry.token = grant.token;
       entry.first_granted_at = now;
@@ -369,6 +404,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
     }
     if (entry.turn == TurnState::none || grant.token != entry.token) continue;
     const bool is_extended = until > entry.until;
+    if (is_extended) entry.is_delayed = grant.delayed;
     entry.until = std::max(entry.until, until);
     const bool must_end = std::ranges::find(response.end, grant.name) != response.end.end();
     // The runner rides out a disturbance only on the part of the lease that it knows about. One
@@ -433,7 +469,7 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
     if (entry.held_until > now) wake_at(entry.held_until);
   }
   if (!term) return effects;
-  const std::vector<Claim> list = claims(now);
+  const std::vector<Claim> list = claims(now, *term);
   const bool is_known = *term == term_ ? list == sent_claims_ : list.empty();
   const bool is_done = is_confirmed_ || *term != term_;
   if (is_known && list.empty() && is_done) return effects;

@@ -4,11 +4,13 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "names/default_delays.hpp"
 #include "names/messages.hpp"
 #include "names/runner_protocol.hpp"
 
@@ -18,8 +20,8 @@ namespace duckduckgoose::names {
 using RunnerId = StrongInt<struct RunnerTag>;
 
 /// The node's side of granting names (services). The agent requests names from the goose on behalf
-/// of all local runners, and tells each runner how long that runner holds its name. The agent
-/// persists nothing: after a restart, the runners tell it which names they hold.
+/// of all local runners, and tells each runner how long that runner holds its name. Grants
+/// are not persisted: after a restart, the runners tell the agent which names they hold.
 class NameAgent {
  public:
   /// The process and the cluster to which a NameAgent belongs.
@@ -28,6 +30,7 @@ class NameAgent {
     ClusterId cluster{};
     /// The cluster's promise, as known when this node starts.
     Duration promise = promise_default;
+    DelayEchoes echoes{};  ///< What an earlier run of this node has saved.
   };
   NameAgent(const Options& options, Instant now);
   /// Sets the cluster ID. Call it when a node without a cluster joins one.
@@ -40,7 +43,8 @@ class NameAgent {
   /// runner. If several runners want the same name, only the oldest can get it, and the others wait
   /// until it disconnects.
   [[nodiscard]] bool attach(Instant now, RunnerId runner, const std::string& name,
-                            std::uint8_t priority, Duration delay = {}, bool has_vip = false);
+                            std::uint8_t priority, Duration delay = {}, bool has_vip = false,
+                            bool default_delay = false, std::vector<std::string> vips = {});
   /// Handles a runner's request. The caller must send the response immediately.
   [[nodiscard]] RunnerResponse on_request(Instant now, RunnerId runner,
                                           const RunnerRequest& request);
@@ -53,6 +57,11 @@ class NameAgent {
   /// there is nothing to ask.
   [[nodiscard]] std::optional<RenewRequest> request(Instant now, Term term, Transport transport);
   void on_response(Instant now, const RenewResponse& response);  ///< Handles the goose's response.
+  /// Handles the list in a heartbeat from the goose in `term`. The caller must then save
+  /// `echoes().names()`, and call on_delays_saved().
+  void on_delay_list(Instant now, Term term, const DelayList& list);
+  void on_delays_saved(std::span<const std::string> names) { echoes_.on_saved(names); }
+  [[nodiscard]] const DelayEchoes& echoes() const { return echoes_; }
   /// True if this node holds any name.
   [[nodiscard]] bool has_names() const;
   /// True if a grant has missed several renewals in a row.
@@ -98,9 +107,11 @@ class NameAgent {
     struct AttachedRunner {
       RunnerId id{};
       std::uint8_t priority = priority_default;
-      Instant attached_at{};  ///< When the runner connected.
-      Duration delay{0};      ///< The takeover delay in the runner's hello.
-      bool has_vip = false;   ///< The service has, or might have, a virtual IP.
+      Instant attached_at{};            ///< When the runner connected.
+      Duration delay{0};                ///< The takeover delay in the runner's hello.
+      bool has_vip = false;             ///< The service has, or might have, a virtual IP.
+      bool default_delay = false;       ///< See Claim::default_delay.
+      std::vector<std::string> vips{};  ///< See Claim::vips.
       bool operator==(const AttachedRunner&) const = default;
     };
     /// The runners that want the name, oldest first, unless another knows of a later turn than this
@@ -155,6 +166,10 @@ class NameAgent {
     bool has_new_renewal = false;      ///< A renewal has woken the runner, which has yet to ask.
     std::uint64_t request_number = 0;  ///< The number of the runner's last request.
     int repeats_left = 0;              ///< How many more times that request can be answered.
+    bool default_delay = false;        ///< From the same runner as `delay`.
+    bool is_delayed = false;           ///< Grant::delayed, for the grant that ends at `until`.
+    std::vector<std::string> vips{};   ///< From the same runner as `delay`.
+    std::uint64_t vips_after = 0;      ///< The number of the last request with other `vips`.
     bool operator==(const Entry&) const = default;
   };
   /// The state of each name on this machine. An entry can be stale: the machine holds a name only
@@ -172,7 +187,7 @@ class NameAgent {
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(entries_, sent_requests_, last_number_, term_, sent_claims_, claims_request_,
-                    is_confirmed_, unanswered_count_, is_cordoned_, to_wake_);
+                    is_confirmed_, unanswered_count_, is_cordoned_, to_wake_, echoes_);
   }
 
   /// How many sent requests the agent remembers. A response to an older one is ignored.
@@ -199,7 +214,8 @@ class NameAgent {
   void adopt_turn(Entry& entry, const RunnerRequest& request);
   [[nodiscard]] std::optional<Claim> claim_of(Instant now, const std::string& name,
                                               const Entry& entry) const;
-  [[nodiscard]] std::vector<Claim> claims(Instant now) const;
+  [[nodiscard]] std::vector<Claim> claims(Instant now, Term term) const;
+  [[nodiscard]] bool has_room_for(const std::string& name) const;
   [[nodiscard]] Duration request_interval() const;
   [[nodiscard]] Instant next_frame_at(Instant now) const;
 
@@ -207,6 +223,7 @@ class NameAgent {
   Duration promise_;
   Instant started_at_;
   std::map<std::string, Entry> entries_;
+  DelayEchoes echoes_;
   std::vector<RunnerId> to_wake_;  ///< The runners for the next Effects::wakeups.
   std::vector<std::pair<RunnerId, RunnerResponse>> repeats_;  ///< The next Effects::repeats.
 

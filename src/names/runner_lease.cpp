@@ -19,6 +19,7 @@ void RunnerLease::set_state(ClaimState state) {
   claim_state_ = state;
   if (state == ClaimState::runs || state == ClaimState::leaves) return;
   until_.reset();
+  delayed_until_.reset();
   request_at_.reset();
   must_end_ = false;
 }
@@ -60,6 +61,7 @@ void RunnerLease::on_response(const RunnerResponse& response) {
   const bool goes_on = until_ && response.token == token_ && sent_at_ < *until_;
   if (!goes_on) return;
   until_ = std::max(*until_, until);
+  if (response.delayed) delayed_until_ = std::max(delayed_until_.value_or(until), until);
   // The turn ends even if the node that was to take over disappears before the command has stopped.
   must_end_ = must_end_ || response.end;
 }

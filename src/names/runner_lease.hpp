@@ -36,6 +36,8 @@ class RunnerLease {
 
   /// When the lease expires. None: the runner does not hold the name.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }
+  /// When the last grant with Grant::delayed expires. None: this turn has had no such grant.
+  [[nodiscard]] std::optional<Instant> delayed_until() const { return delayed_until_; }
   /// The token under which the runner holds or last held the name. None: it has never held it.
   [[nodiscard]] std::optional<Token> token() const { return token_; }
   /// True if the command must stop because the name is moving to another node.
@@ -49,7 +51,8 @@ class RunnerLease {
 
   /// All members that determine the future behaviour, provided that no response is in flight.
   [[nodiscard]] auto state() const {
-    return std::tie(claim_state_, token_, until_, must_end_, is_late_, has_unconfirmed_stop_);
+    return std::tie(claim_state_, token_, until_, must_end_, is_late_, has_unconfirmed_stop_,
+                    delayed_until_);
   }
 
  private:
@@ -57,6 +60,7 @@ class RunnerLease {
   std::optional<Token> token_;
   std::optional<ClusterId> cluster_;  ///< The cluster that issued `token_`.
   std::optional<Instant> until_;
+  std::optional<Instant> delayed_until_;
   std::optional<Instant> request_at_;
   std::uint64_t last_number_ = 0;  ///< The number of the last request.
   Instant sent_at_;                ///< When the last request was sent.

@@ -56,6 +56,7 @@ struct RunnerHello {
   bool records = false;
   bool notices = false;             ///< The runner wants RunnerNotices.
   std::vector<std::string> vips{};  ///< The service's virtual IPs, such as "10.0.0.7".
+  bool default_delay = false;       ///< See Claim::default_delay.
   bool operator==(const RunnerHello&) const = default;
 
   [[nodiscard]] bool is_library() const { return version == "library"; }
@@ -211,6 +212,7 @@ struct RunnerResponse {
   /// turn, and has to poll until this is empty.
   std::string vip_refused{};
   bool after_lapse = false;  ///< See Grant::after_lapse.
+  bool delayed = false;      ///< Grant::delayed, for the grant that ends with `lasts`.
   bool operator==(const RunnerResponse&) const = default;
 };
 

@@ -39,6 +39,13 @@ bool is_wildcard(std::string_view host) {
   return address && address->is_unspecified();
 }
 
+bool is_link_local(std::string_view host) {
+  const auto address = address_in(host);
+  if (!address) return false;
+  return address->is_v6() ? address->to_v6().is_link_local()
+                          : address->to_string().starts_with("169.254.");
+}
+
 bool is_loopback(std::string_view host) {
   const auto address = address_in(host);
   return address ? address->is_loopback() : wire::iequals(host, "localhost");

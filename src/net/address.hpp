@@ -17,6 +17,9 @@ namespace duckduckgoose::net {
 /// not an IP address.
 [[nodiscard]] std::string canonical_ip(std::string_view host);
 
+/// True for an IP address that is unique only on its own link.
+[[nodiscard]] bool is_link_local(std::string_view host);
+
 /// True for a host name other than `localhost`, that is, one that has to be resolved.
 [[nodiscard]] bool is_host_name(std::string_view host);
 

@@ -20,6 +20,7 @@ struct Liveness {
   /// When the goose's lease expires. The node writes this before `goose_alive_at`, so the keeper
   /// never pairs a new sign of life with an older lease.
   AtomicInstant lease_end{};
+  AtomicInstant delay_end{};  ///< See keeper::Beat::delay_end. It is safe with any `lease_end`.
   /// The keeper increments this to show that it is alive.
   std::atomic<std::uint64_t> keeper_ticks{};
 

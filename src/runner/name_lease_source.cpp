@@ -54,7 +54,8 @@ names::RunnerHello hello_of(const Settings& settings) {
       .delay = settings.workload->takeover_delay,
       .job = settings.schedule.has_value(),
       .notices = static_cast<bool>(settings.on_change),
-      .vips = settings.workload->vips()};
+      .vips = settings.workload->vips(),
+      .default_delay = settings.workload->is_delay_default};
   // The run ID fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(wire::parse_hex(settings.workload->programs.containment.run_id(),
@@ -104,7 +105,7 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   notice_ = {.has_goose = !hello.notices};  // such a node would never say that it has one
   last_report_ = {};                        // this run of the node has not received a report yet
   refusal_ = hello.refused.value_or("");
-  if (refusal_.empty() && hello_.delay > Duration{0} && !hello.delays) {
+  if (refusal_.empty() && settings_.workload->has_explicit_delay() && !hello.delays) {
     refusal_ = "the node does not support DUCK_TAKEOVER_DELAY; upgrade the node and restart it";
   }
   if (refusal_.empty()) {
@@ -157,7 +158,8 @@ void NameLeaseSource::request_or_decline() {
 }
 
 void NameLeaseSource::set_unconfirmed_stop(bool has_unconfirmed_stop) {
-  if (hello_.delay == Duration{0} || lease_state_.has_unconfirmed_stop() == has_unconfirmed_stop)
+  if (!settings_.workload->has_explicit_delay() ||
+      lease_state_.has_unconfirmed_stop() == has_unconfirmed_stop)
     return;
   lease_state_.set_unconfirmed_stop(has_unconfirmed_stop);
   listener_.on_unconfirmed_stop(has_unconfirmed_stop);
@@ -180,8 +182,11 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   const auto until = lease_state_.until();
   if (until && !has_lease()) on_new_lease(response, promise_before);
   if (until) {
-    perform(
-        turn_.on_lease(net::Loop::now(), {*until, *lease_state_.token(), lease_state_.must_end()}));
+    const auto delayed = lease_state_.delayed_until();
+    const Instant delay_end =
+        delayed ? *delayed + settings_.workload->safe_takeover_delay() : Instant{};
+    perform(turn_.on_lease(net::Loop::now(),
+                           {*until, *lease_state_.token(), lease_state_.must_end(), delay_end}));
     if (!has_lease()) return;
   }
   arm_timer();
@@ -190,8 +195,16 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   listener_.on_change();
 }
 
+/// After an election or a restart, the voters need a few heartbeats to confirm the delay.
+bool NameLeaseSource::lacks_default_delay() const {
+  const auto until = lease_state_.until();
+  return hello_.default_delay && until &&
+         *until > lease_state_.delayed_until().value_or(first_lease_end_) + 4 * promise();
+}
+
 void NameLeaseSource::on_new_lease(const names::RunnerResponse& response, Duration promise_before) {
   cluster_ = response.cluster_id;
+  first_lease_end_ = *lease_state_.until();
   holder_.clear();  // The node's second response names this machine.
   standing_.has_lapsed = false;
   is_after_lapse_ = response.after_lapse;

@@ -33,6 +33,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
     return lease_state_.has_unconfirmed_stop();
   }
   void set_unconfirmed_stop(bool has_unconfirmed_stop) override;
+  [[nodiscard]] bool lacks_default_delay() const override;
   [[nodiscard]] bool is_release_confirmed() const override {
     return has_response_ || !lease_state_.token();
   }
@@ -78,9 +79,10 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
   bool has_response_ = false;         ///< The node has answered the last request.
   bool was_vip_refused_ = false;      ///< Standing::vip_refusal has been set at some time.
-  Instant failed_until_;    ///< Until this time, requests without a lease have `failed` set.
-  Instant dampened_until_;  ///< Until this time, requests without a lease have `dampened` set.
-  Instant refreshed_at_;    ///< When a response last counted as a change.
+  Instant failed_until_;     ///< Until this time, requests without a lease have `failed` set.
+  Instant dampened_until_;   ///< Until this time, requests without a lease have `dampened` set.
+  Instant refreshed_at_;     ///< When a response last counted as a change.
+  Instant first_lease_end_;  ///< When the first lease of the current turn expires.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
   bool is_dampened_ = false;     ///< The last request had RunnerRequest::dampened set.

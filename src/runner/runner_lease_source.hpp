@@ -62,8 +62,10 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// that time, this machine prevents the service from starting on any other machine
   /// (docs/protocol.md, rule N12).
   [[nodiscard]] virtual bool has_unconfirmed_stop() const { return false; }
-  /// Has no effect without a takeover delay.
+  /// Has no effect without an explicit takeover delay.
   virtual void set_unconfirmed_stop(bool /*has_unconfirmed_stop*/) {}
+  /// True if the service has a default takeover delay, but its grants do not allow the extra time.
+  [[nodiscard]] virtual bool lacks_default_delay() const { return false; }
 
   /// True if the node or the store knows that this runner has no lease, or if it never had one.
   [[nodiscard]] virtual bool is_release_confirmed() const = 0;

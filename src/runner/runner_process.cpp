@@ -38,7 +38,8 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                      return keeper::Beat{
                          .promise = lease_source_->promise(),
                          .lease_end = lease ? std::optional{lease->until} : std::nullopt,
-                         .is_granted_by_goose = !settings_.external_store};
+                         .is_granted_by_goose = !settings_.external_store,
+                         .delay_end = lease ? lease->delay_end : Instant{}};
                    },
                .on_stop = [this] { stop(); },
                .on_workload_message =
@@ -195,7 +196,7 @@ void RunnerProcess::start_components() {
                           },
                       .vip_refusal = [this] { return lease_source_->standing().vip_refusal; }});
   driver_->start();
-  if (settings_.workload->takeover_delay > Duration{0} && directory_->has_unconfirmed_stop())
+  if (settings_.workload->has_explicit_delay() && directory_->has_unconfirmed_stop())
     inherit_unconfirmed_stop();
   keeper_.beat();
   lease_source_->set_carrier(driver_->carrier_state());

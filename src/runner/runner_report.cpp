@@ -270,6 +270,11 @@ names::Report report_of(const RunnerFacts& facts) {
   report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
   if (std::string note = grace_warning(facts); !note.empty())
     report.notes.push_back(std::move(note));
+  if (facts.lease_source.lacks_default_delay()) {
+    report.notes.emplace_back(
+        "the default takeover delay gives the service no extra time to stop until every voter has "
+        "confirmed it; check that all voters are up and have been upgraded");
+  }
   supervise::Condition condition = facts.lease_source.has_lease()
                                        ? with_lease(facts, now)
                                        : without_lease(facts, report.trouble, now);

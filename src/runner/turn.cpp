@@ -173,7 +173,8 @@ std::optional<supervise::LeaseSource::WorkLease> Turn::lease(Instant now) const 
   if (!lease_ || now < restart_at_) return std::nullopt;
   if (options_.needs_permit && permitted_ != lease_->token) return std::nullopt;
   supervise::LeaseSource::WorkLease lease{.until = std::min(lease_->until, work_limit_),
-                                          .token = lease_->token};
+                                          .token = lease_->token,
+                                          .delay_end = lease_->delay_end};
   if (is_active()) return lease;
   const ReleaseReason why = reason_.value_or(offer_.value_or(ReleaseReason::handover));
   lease.revocation = {.why = why,

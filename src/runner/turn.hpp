@@ -111,6 +111,7 @@ class Turn {
     Instant until{};
     Token token{};
     bool has_successor = false;  ///< Another machine has been chosen to get the lease next.
+    Instant delay_end{};         ///< See WorkLease::delay_end.
   };
   /// The lease has been granted or updated.
   [[nodiscard]] Effects on_lease(Instant now, const Lease& lease);

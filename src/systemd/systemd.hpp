@@ -70,6 +70,7 @@ struct ExecCommand {
 /// Prints the error, if there is one. False: there was an error.
 bool print_if_failed(const os::RunDirectory::Result& result);
 
+/// What became of a request to queue a job.
 enum class JobResult : std::uint8_t { queued, refused, timed_out };
 /// Queues a systemd job, such as {"start"}, without waiting for it to finish. Prints the reason if
 /// that fails.

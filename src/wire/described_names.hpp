@@ -15,12 +15,15 @@ namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
 BOOST_DESCRIBE_ENUM(CarrierState, up, just_up, just_down, down)
+BOOST_DESCRIBE_STRUCT(DelayList, (), (version, names))
+BOOST_DESCRIBE_STRUCT(Echo, (), (confirms, own_delay))
 BOOST_DESCRIBE_STRUCT(Claim, (),
                       (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks,
-                       link, cordoned, last_resort, keeps_vip, lapsed, flaky, unchecked, dampened))
+                       link, cordoned, last_resort, keeps_vip, lapsed, flaky, unchecked, dampened,
+                       default_delay, echo, vips))
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
-BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late, after_lapse))
+BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late, after_lapse, delayed))
 BOOST_DESCRIBE_STRUCT(OtherTurn, (), (name, token))
 BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise, elsewhere, away))
 
@@ -116,7 +119,13 @@ inline constexpr bool omit_if_default<&names::Claim::unchecked> = true;
 template <>
 inline constexpr bool omit_if_default<&names::Claim::dampened> = true;
 template <>
+inline constexpr bool omit_if_default<&names::Claim::default_delay> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Claim::vips> = true;
+template <>
 inline constexpr bool omit_if_default<&names::Grant::after_lapse> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Grant::delayed> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::node> = true;
 template <>

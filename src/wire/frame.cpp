@@ -64,6 +64,7 @@ constexpr std::string_view names_key = "names";
 constexpr std::string_view cautious_key = "cautious";
 constexpr std::string_view grants_left_key = "grants_left_us";
 constexpr std::string_view turns_key = "turns";
+constexpr std::string_view delayed_key = "delayed";
 
 }  // namespace
 
@@ -112,7 +113,8 @@ bool read_names(json::Reader& reader, const boost::json::object& object, const B
     std::optional<bool> is_cautious;
     if (!reader.read_member(object, cautious_key, is_cautious)) return false;
     to.is_cautious = is_cautious.value_or(false);
-    return read_names<names::RenewResponse>(reader, object, to);
+    return reader.read_member(object, delayed_key, to.delayed) &&
+           read_names<names::RenewResponse>(reader, object, to);
   }
   if (std::holds_alternative<VoteReply>(body)) {
     return reader.read_member(object, grants_left_key, to.grants_left) &&
@@ -191,6 +193,7 @@ std::string encode(const Message& message, const NamePayload& name_payload) {
   if (name_payload.is_cautious) json::write_member(out, cautious_key, true);
   json::write_member(out, grants_left_key, name_payload.grants_left);
   json::write_member(out, turns_key, name_payload.turns);
+  json::write_member(out, delayed_key, name_payload.delayed);
   out += '}';
   return out;
 }

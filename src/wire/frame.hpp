@@ -142,6 +142,7 @@ struct NamePayload {
   std::optional<Duration> grants_left{};
   /// On a vote_reply: the latest turn of each name that the voter knows of (rules N17, N18).
   std::optional<std::vector<names::OtherTurn>> turns{};
+  std::optional<names::DelayList> delayed{};  ///< On a heartbeat: see rule N19.
   bool operator==(const NamePayload&) const = default;
 };
 

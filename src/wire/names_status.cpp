@@ -19,7 +19,8 @@ BOOST_DESCRIBE_STRUCT(DisabledStatus, (), (since, because, stopped, ran_on))
 BOOST_DESCRIBE_STRUCT(ServiceStatus, (),
                       (name, holder, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
-                       delay_ms, stopping, disabled, link_down, units, vip_unusable, command_alive))
+                       delay_ms, stopping, disabled, link_down, units, vip_unusable, command_alive,
+                       delay_is_default, vip_owner))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -41,6 +42,10 @@ template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::vip_unusable> = true;
 template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::command_alive> = true;
+template <>
+inline constexpr bool json::omit_if_default<&ServiceStatus::delay_is_default> = true;
+template <>
+inline constexpr bool json::omit_if_default<&ServiceStatus::vip_owner> = true;
 template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::vips> = true;
 template <>

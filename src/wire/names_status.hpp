@@ -111,6 +111,8 @@ struct ServiceStatus {
   std::vector<std::string> units{};  ///< The service's systemd units on its holder.
   std::string vip_unusable{};        ///< The holder's names::Report::vip_unusable.
   bool command_alive = false;        ///< The holder's names::Report::command_alive.
+  bool delay_is_default = false;     ///< `delay_ms` comes from a unit's TimeoutStopSec=.
+  std::string vip_owner{};  ///< The other service that owns one of this service's virtual IPs.
   bool operator==(const ServiceStatus&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;

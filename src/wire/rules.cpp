@@ -14,6 +14,8 @@ namespace duckduckgoose::wire {
 
 namespace {
 
+constexpr std::size_t ip_bytes_max = 45;
+
 constexpr std::size_t members_max = Configuration::members_max;
 constexpr std::size_t founders_max = Configuration::founders_max;
 
@@ -211,7 +213,18 @@ Flaw validate(const UnknownFrame& unknown) {
 Flaw validate(const names::Claim& claim) {
   if (auto flaw = validate_name(claim.name)) return flaw;
   if (claim.is != names::ClaimState::waits && !claim.token) return "token: missing required key";
+  if (claim.vips.size() > names::vips_max)
+    return "vips: must have at most " + std::to_string(names::vips_max) + " items";
+  const auto validate_vip = [](const std::string& it) {
+    return validate_word("vips", it, ip_bytes_max);
+  };
+  if (auto flaw = first_flaw(claim.vips, validate_vip)) return flaw;
   return unless(claim.priority > 0, "priority: must be between 1 and 255 (got 0)");
+}
+
+Flaw validate(const names::DelayList& list) {
+  if (auto flaw = validate_number_of_names("names", list.names.size())) return flaw;
+  return first_flaw(list.names, validate_name);
 }
 
 Flaw validate(const names::RenewRequest& request) {

@@ -33,6 +33,7 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::optional<std::string> validate(const UnknownFrame& unknown);
 
 [[nodiscard]] std::optional<std::string> validate(const names::Claim& claim);
+[[nodiscard]] std::optional<std::string> validate(const names::DelayList& list);
 [[nodiscard]] std::optional<std::string> validate(const names::RenewRequest& request);
 [[nodiscard]] std::optional<std::string> validate(const names::Grant& grant);
 [[nodiscard]] std::optional<std::string> validate(const names::OtherTurn& turn);

@@ -11,7 +11,7 @@ namespace names {
 
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay, job,
-                       records, notices, vips))
+                       records, notices, vips, default_delay))
 BOOST_DESCRIBE_STRUCT(NodeHello, (),
                       (versions, version, cluster, id, refused, delays, jobs, notices, holds,
                        problems))
@@ -73,11 +73,12 @@ struct RunnerResponseJson {
   bool superseded = false;
   std::string vip_refused;
   bool after_lapse = false;
+  bool delayed = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerResponseJson, (),
                       (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
-                       disabled, conflict, superseded, vip_refused, after_lapse))
-static_assert(json::arity<names::RunnerResponse>() == 14);
+                       disabled, conflict, superseded, vip_refused, after_lapse, delayed))
+static_assert(json::arity<names::RunnerResponse>() == 15);
 
 std::optional<std::string> validate(const RunnerResponseJson& shape) {
   const bool has_token = shape.token.has_value();
@@ -182,6 +183,10 @@ inline constexpr bool omit_if_default<&RunnerResponseJson::vip_refused> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerResponseJson::after_lapse> = true;
 template <>
+inline constexpr bool omit_if_default<&RunnerResponseJson::delayed> = true;
+template <>
+inline constexpr bool omit_if_default<&names::RunnerHello::default_delay> = true;
+template <>
 inline constexpr bool omit_if_default<&RunnerRequestJson::flaky> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerRequestJson::unchecked> = true;
@@ -255,7 +260,8 @@ struct JsonMapping<names::RunnerResponse> {
             .conflict = it.conflict,
             .superseded = it.superseded,
             .vip_refused = it.vip_refused,
-            .after_lapse = it.after_lapse};
+            .after_lapse = it.after_lapse,
+            .delayed = it.delayed};
   }
   static names::RunnerResponse from_shape(const Shape& shape) {
     return {.number = shape.number,
@@ -271,7 +277,8 @@ struct JsonMapping<names::RunnerResponse> {
             .conflict = shape.conflict,
             .superseded = shape.superseded,
             .vip_refused = shape.vip_refused,
-            .after_lapse = shape.after_lapse};
+            .after_lapse = shape.after_lapse,
+            .delayed = shape.delayed};
   }
 };
 

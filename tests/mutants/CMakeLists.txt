@@ -118,7 +118,7 @@ ddg_add_mutated(runner_tests ${tests})
 target_link_libraries(mutated_runner_tests PRIVATE ddg_mutated_runner)
 file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/node/*.cpp)
 list(FILTER tests INCLUDE REGEX
-  "/(dead_program_test|dead_runner_test|disable_test|greeting_test|keeper_channel_test|name_history_test|nat_test|test_cluster|runner_server_test|strangers_test)\\.cpp$")
+  "/(dead_program_test|dead_runner_test|disable_test|greeting_test|keeper_channel_test|name_history_test|nat_test|test_cluster|runner_server_test|service_defaults_test|strangers_test)\\.cpp$")
 ddg_add_mutated(node_tests ${tests})
 ddg_add_mutated(supervisor_tests
   ${PROJECT_SOURCE_DIR}/tests/unit/supervise/supervisor/restart_policy_test.cpp

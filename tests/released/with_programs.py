@@ -16,6 +16,7 @@ def main(present, tool):
     failed = []
     released = building.packaged_program(building.PREVIOUS_COMMIT)
     for words in (["compat.released_test", present, released],
+                  ["compat.released_services_test", present, released],
                   ["faults.address_rounds", present, "--earlier", released, "--late", "6"],
                   ["released.takes_test", present, tool, released],  # An old client.
                   ["released.takes_test", released, tool, present]):  # Old nodes.

@@ -12,9 +12,11 @@
 #include "config/node_settings.hpp"
 #include "config/shell_warnings.hpp"
 #include "config/workload.hpp"
+#include "names/messages.hpp"
 #include "net/address.hpp"
 #include "os/exit_code.hpp"
 #include "os/process/command_line.hpp"
+#include "systemd/long_stop.hpp"
 #include "systemd/unit_guard.hpp"
 #include "systemd/unit_settings.hpp"
 #include "wire/check_url.hpp"
@@ -112,7 +114,7 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::MachineAccess
                                          &os::VirtualAddress::bytes) == 0)
         continue;
       config.workload.warn(fmt::format(
-          "the virtual IP {} is also set in {}/{}, so two machines might hold it at the same time; "
+          "the virtual IP {} is also set in {}/{}, so only one of the two services can run; "
           "if that file is a backup copy, move it to another directory",
           address->text, config::names_directory, other));
     }
@@ -167,6 +169,11 @@ Expected<void> read_settings(const ParsedCommand& call, const config::MachineAcc
         try_assign(config::read_log_settings(values), config.log),
         try_assign(config::read_workload(whole, machine), config.workload)}) {
     if (!done) return done;
+  }
+  if (!values.find(Opt::takeover_delay) &&
+      std::ranges::any_of(config.units.properties, systemd::asks_for_long_stop)) {
+    config.workload.takeover_delay = names::delay_default;
+    config.workload.is_delay_default = true;
   }
   config.priority = static_cast<std::uint8_t>(priority);
   if (config.port == 0) {

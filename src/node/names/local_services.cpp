@@ -4,13 +4,28 @@
 #include <utility>
 
 #include "base/fingerprint.hpp"
+#include "net/address.hpp"
 
 namespace duckduckgoose::node {
 
 namespace {
 
-names::NameAgent::Options options_of(const Record& record) {
-  return {.starts = record.starts, .cluster = record.cluster.id, .promise = record.config.promise};
+names::NameAgent::Options options_of(const Record& record, const DelayFile& delays) {
+  return {.starts = record.starts,
+          .cluster = record.cluster.id,
+          .promise = record.config.promise,
+          .echoes = names::DelayEchoes{{}, delays.loaded()}};
+}
+
+/// See names::Claim::vips. Each link can have its own owner of a link-local address.
+std::vector<std::string> exclusive_vips(const names::RunnerHello& hello) {
+  std::set<std::string> vips;
+  for (const std::string& it : hello.vips) {
+    std::string ip = net::canonical_ip(it);
+    if (!ip.empty() && !net::is_link_local(ip) && vips.size() < names::vips_max)
+      vips.insert(std::move(ip));
+  }
+  return {vips.begin(), vips.end()};
 }
 
 }  // namespace
@@ -22,7 +37,7 @@ LocalServices::LocalServices(const Context& context, const Engine& engine, const
       sync_{sync},
       listener_{std::move(listener)},
       update_{std::move(update)},
-      agent_{options_of(engine.record()), net::Loop::now()},
+      agent_{options_of(engine.record(), delay_file_), net::Loop::now()},
       runners_{context,
                engine.id(),
                {.on_attach = std::bind_front(&LocalServices::attach, this),
@@ -164,7 +179,7 @@ std::optional<std::string> LocalServices::attach(names::RunnerId who,
   if (hello.job && !is_attached(hello.name)) jobs_.insert(hello.name);
   if (!hello.job) jobs_.erase(hello.name);
   if (agent_.attach(net::Loop::now(), who, hello.name, hello.priority, hello.delay,
-                    hello.might_have_vip()))
+                    hello.might_have_vip(), hello.default_delay, exclusive_vips(hello)))
     return {};
   return "the node has reached its limit of " + std::to_string(names::names_max) + " services";
 }
@@ -233,13 +248,22 @@ names::NameAgent::Effects LocalServices::step(Instant now, std::optional<Term> t
   context_.log.violations(effects.violations);
   for (const auto& [runner, response] : effects.repeats) runners_.respond(runner, response);
   for (const names::RunnerId runner : effects.wakeups) runners_.send(runner, names::RunnerWakeup{});
-  is_active_ = !term || effects.must_send || effects.wake_at || !agent_.entries().empty();
+  is_active_ = !term || effects.must_send || effects.wake_at || !agent_.entries().empty() ||
+               !agent_.echoes().heard().empty();
   return effects;
 }
 
 void LocalServices::on_response(Instant now, const names::RenewResponse& response) {
   agent_.on_response(now, response);
   lapses_.on_response(response);
+}
+
+/// Lists arrive with every heartbeat, so a later one notices that the write has completed.
+void LocalServices::on_delay_list(Term term, const names::DelayList& list) {
+  agent_.on_delay_list(net::Loop::now(), term, list);
+  const std::vector<std::string> heard = agent_.echoes().names();
+  is_active_ = is_active_ || !heard.empty();
+  if (delay_file_.save(heard)) agent_.on_delays_saved(heard);
 }
 
 void LocalServices::log_changes() {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "names/name_agent.hpp"
+#include "node/names/delay_file.hpp"
 #include "node/names/lapse_log.hpp"
 #include "node/names/member_addresses.hpp"
 #include "node/names/name_log.hpp"
@@ -76,8 +77,8 @@ class LocalServices {
 
   // ---- NameExchange. See names::NameAgent.
 
-  /// True while runners are attached, or while the goose might still need to be told that they have
-  /// disconnected.
+  /// True while runners are attached, while the goose might still need to be told that they have
+  /// disconnected, and while this node repeats a default delay.
   [[nodiscard]] bool is_active() const { return is_active_; }
   void cordon(bool is_cordoned) { agent_.cordon(is_cordoned); }
   /// Sends the wake-ups in the agent's effects, and returns the effects.
@@ -86,6 +87,7 @@ class LocalServices {
     return agent_.request(now, term, transport);
   }
   void on_response(Instant now, const names::RenewResponse& response);
+  void on_delay_list(Term term, const names::DelayList& list);
   void wake(const std::string& name) {
     if (is_attached(name)) runners_.send(first_runner(name).id, names::RunnerWakeup{});
   }
@@ -114,6 +116,7 @@ class LocalServices {
   RunnerSync& sync_;
   Listener listener_;
   std::function<void()> update_;
+  DelayFile delay_file_{context_};
   names::NameAgent agent_;
   RunnerServer runners_;
   RunnerUnits units_;
@@ -121,7 +124,7 @@ class LocalServices {
   LapseLog lapses_{context_.history, engine_};
   MemberAddresses member_addresses_;
   std::set<std::string> jobs_;  ///< The agent's names that belong to jobs.
-  bool is_active_ = false;
+  bool is_active_ = !delay_file_.loaded().empty();
   net::Timer update_timer_;  ///< Calls `update_` for update_soon().
 };
 

@@ -12,7 +12,7 @@ namespace duckduckgoose::node {
 /// Carries requests and responses about names between this machine's side (LocalServices) and the
 /// goose's side (NameGranter), which is usually on another node.
 ///
-/// See names/messages.hpp for how the parts fit together, and docs/protocol.md for rules N1 to N18.
+/// See names/messages.hpp for how the parts fit together, and docs/protocol.md for rules N1 to N20.
 /// In a cluster without names, this class sends nothing and sets no timers.
 class NameExchange {
  public:
@@ -25,6 +25,11 @@ class NameExchange {
   [[nodiscard]] RunnerSync& sync() { return sync_; }
 
   void on_goose_change(const Leadership& leadership);
+  /// Call this before and after the step for a message with a request. That step might give this
+  /// goose its authority, and it must not grant anything before it has read the request (N19).
+  void expect_request(bool is_expected) { is_request_expected_ = is_expected; }
+  /// Call this after the core has processed a heartbeat.
+  void on_heartbeat(const Incarnation& from, Term term, const wire::NamePayload& name_payload);
   /// Call this after each step of the core.
   void on_step();
   /// The request or response about names, if any, to piggyback on this heartbeat or
@@ -51,6 +56,8 @@ class NameExchange {
   [[nodiscard]] NodeState node_state() const;
   [[nodiscard]] bool is_active() const { return local_.is_active() || granter_.has_names(); }
   void update();
+  void update_own_delays();
+  bool ask_own_allocator(Instant now, Term term);
   [[nodiscard]] bool update_agent(Instant now, std::optional<Instant>& wake_at);
   [[nodiscard]] bool update_allocator(Instant now, std::optional<Instant>& wake_at);
 
@@ -61,6 +68,7 @@ class NameExchange {
   LocalServices local_;
   NameGranter granter_;
   GrantBriefing briefing_{context_, engine_, peers_};
+  bool is_request_expected_ = false;
   NodeState last_state_;  ///< The state at the last update().
   /// The last goose that did not understand a request about names. It is not sent any more such
   /// frames.

@@ -124,6 +124,7 @@ wire::NamePayload NameGranter::heartbeat_payload(NodeId to, Instant now) {
   // The first heartbeats of a tenure are sent before there is an allocator.
   wire::NamePayload about{.is_cautious = !allocator_ || allocator_->is_cautious(now)};
   if (!has_names()) return about;
+  if (allocator_->delay_list().version > 0) about.delayed = allocator_->delay_list();
   const Raft& core = engine_.raft();
   const auto link = std::ranges::find(core.links(), to, [](const auto& it) { return it.who.id; });
   if (link == core.links().end()) return about;

@@ -61,17 +61,18 @@ void KeeperChannel::keep_alive() {
   if (was_low && *beat.lease_end > shared_end) return this->beat();
   if (now >= keep_alive_after_) return publish_liveness(beat);
   // Do not reset the timer: it fires together with the heartbeats, which saves wake-ups.
-  if (*beat.lease_end != shared_end) share_lease(now, *beat.lease_end);
+  if (*beat.lease_end != shared_end) share_lease(now, beat);
 }
 
-void KeeperChannel::share_lease(Instant now, Instant lease_end) {
-  os::Liveness::set(liveness_->lease_end, lease_end);
+void KeeperChannel::share_lease(Instant now, const keeper::Beat& beat) {
+  os::Liveness::set(liveness_->delay_end, beat.delay_end);
+  os::Liveness::set(liveness_->lease_end, *beat.lease_end);
   os::Liveness::set(liveness_->goose_alive_at, now);
 }
 
 void KeeperChannel::publish_liveness(const keeper::Beat& beat) {
   const Instant now = net::Loop::now();
-  if (beat.lease_end) share_lease(now, *beat.lease_end);
+  if (beat.lease_end) share_lease(now, beat);
   check_keeper(now, beat);
   const bool polls_often = is_goose_ || is_silent_;
   const auto interval = beat.is_granted_by_goose && !is_silent_ ? keeper::runner_beat_interval

@@ -86,7 +86,7 @@ class KeeperChannel {
  private:
   void on_packet(std::string_view packet) const;
   void check_keeper(Instant now, const keeper::Beat& beat);
-  void share_lease(Instant now, Instant lease_end);
+  void share_lease(Instant now, const keeper::Beat& beat);
   void publish_liveness(const keeper::Beat& beat);
 
   net::Loop& loop_;

@@ -114,7 +114,8 @@ std::optional<Instant> Keeper::read_liveness() {
   inspector_.set_baseline();
   const Instant lease_end = os::Liveness::get(liveness.lease_end);
   if (last_beat_ && last_beat_->lease_end) {
-    on(Beat{last_beat_->promise, lease_end, at, last_beat_->is_granted_by_goose});
+    on(Beat{last_beat_->promise, lease_end, at, last_beat_->is_granted_by_goose,
+            os::Liveness::get(liveness.delay_end)});
   }
   return lease_end;
 }

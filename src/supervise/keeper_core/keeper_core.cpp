@@ -35,6 +35,7 @@ void KeeperCore::on(const Beat& beat) {
   is_saving_ = false;
   promise_ = beat.promise;
   grace_ = std::min(grace_, grace_max(promise_));
+  delay_end_ = has_work() ? std::max(delay_end_, beat.delay_end) : beat.delay_end;
   set_lease_end(beat.lease_end);
 }
 
@@ -62,6 +63,7 @@ void KeeperCore::on(const WorkBegan& began) {
   work_.set(Stage::runs, out_.transitions);
   grace_ = began.grace;
   takeover_delay_ = began.takeover_delay;
+  is_delay_default_ = began.is_delay_default;
   hook_reserve_ = began.hook_reserve;
   extended_grace_ = began.extended_grace;
   hook_timeout_ = began.hook_timeout;
@@ -84,7 +86,7 @@ void KeeperCore::on(const WorkEnded& ended) {
   }
   const bool is_in_order = ended.ok && !hook_timeout_;
   if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, last_lease_end_});
-  is_stop_unconfirmed_ = !is_in_order && takeover_delay_ > Duration{0};
+  is_stop_unconfirmed_ = !is_in_order && takeover_delay_ > Duration{0} && !is_delay_default_;
   work_.set(Stage::none, out_.transitions);
   out_.work_ended = WorkEnded{is_in_order};
 }
@@ -144,10 +146,16 @@ void KeeperCore::on(const Tick& tick) {
   if (hangs_at && now_ >= *hangs_at) kill_node();
 }
 
+/// How long the programs can outlive the lease.
+Duration KeeperCore::extra_time() const {
+  if (!is_delay_default_) return takeover_delay_;
+  return std::clamp<Duration>(delay_end_ - last_lease_end_, Duration{0}, takeover_delay_);
+}
+
 /// When the command and all its descendants must be dead: at the requested limit, or just before
 /// the end of the takeover delay that follows the lease.
 Instant KeeperCore::work_deadline() const {
-  const Instant last = KillDeadlines{last_lease_end_ + takeover_delay_, promise_}.keeper;
+  const Instant last = KillDeadlines{last_lease_end_ + extra_time(), promise_}.keeper;
   return work_.is(Stage::runs) ? last : std::min(work_deadline_, last);
 }
 
@@ -176,13 +184,15 @@ std::optional<Instant> KeeperCore::sigkill_at() const {
   if (work_.is(Stage::last_hook)) return is_warm_ ? work_deadline() : work_deadline_;
   if (work_.is(Stage::runs) || killed_early_) return work_deadline();
   if (node_is_gone()) return now_;
-  return work_deadline() - (hook_timeout_ ? grace_ / 2 + hook_reserve_ : Duration{0});
+  const Duration reserve =
+      is_delay_default_ ? std::min(hook_reserve_, extra_time() / 4) : hook_reserve_;
+  return work_deadline() - (hook_timeout_ ? grace_ / 2 + reserve : Duration{0});
 }
 
 std::optional<Instant> KeeperCore::work_dead_by() const {
   const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !killed_early_);
   if (!must_die) return std::nullopt;
-  return KillDeadlines{last_lease_end_ + takeover_delay_, promise_}.kernel_timer;
+  return KillDeadlines{last_lease_end_ + extra_time(), promise_}.kernel_timer;
 }
 
 /// Stops the command if its node is dead or no longer the goose. If the lease is running out,

@@ -26,6 +26,7 @@ struct Beat {
   /// an external store. A machine can have hundreds of those, so such a runner and its keeper check
   /// on each other less often. They also rely on the goose to move the service off a dead link.
   bool is_granted_by_goose = false;
+  Instant delay_end{};  ///< See supervise::LeaseSource::WorkLease::delay_end.
 };
 /// The node is about to write its state file, and sends nothing until the write completes. For
 /// `lease_end`, see Beat.
@@ -59,6 +60,7 @@ struct WorkBegan {
   Duration hook_reserve{0};  ///< The part of `takeover_delay` reserved for the last hook.
   /// The longest time from SIGTERM to SIGKILL if the lease runs low, but is then renewed.
   Duration extended_grace{0};
+  bool is_delay_default = false;  ///< `takeover_delay` applies only until Beat::delay_end.
 };
 /// An order to stop the command, for example for a handover. The command gets SIGTERM now, and
 /// SIGKILL by `limit` at the latest. The node can keep renewing the lease in the meantime.
@@ -243,6 +245,7 @@ class KeeperCore {
   void release_when_free();
   [[nodiscard]] std::optional<Instant> node_hang_deadline() const;
   [[nodiscard]] bool node_is_gone() const { return node_killed_ || node_ended_; }
+  [[nodiscard]] Duration extra_time() const;
   [[nodiscard]] Instant work_deadline() const;
   [[nodiscard]] std::optional<Instant> addresses_end_at() const;
   [[nodiscard]] std::optional<Instant> sigkill_at() const;
@@ -267,10 +270,12 @@ class KeeperCore {
   bool needs_release_ = true;
 
   StateMachine<WorkStages> work_;
-  Duration grace_{0};           ///< WorkBegan::grace, capped at grace_max() on each Beat.
-  Duration takeover_delay_{0};  ///< WorkBegan::takeover_delay.
-  Duration hook_reserve_{0};    ///< WorkBegan::hook_reserve.
-  Duration extended_grace_{0};  ///< WorkBegan::extended_grace.
+  Duration grace_{0};              ///< WorkBegan::grace, capped at grace_max() on each Beat.
+  Duration takeover_delay_{0};     ///< WorkBegan::takeover_delay.
+  Duration hook_reserve_{0};       ///< WorkBegan::hook_reserve.
+  Duration extended_grace_{0};     ///< WorkBegan::extended_grace.
+  bool is_delay_default_ = false;  ///< WorkBegan::is_delay_default.
+  Instant delay_end_;              ///< The latest Beat::delay_end of the current turn.
   /// The last work had a takeover delay, and its last hook did not succeed. A Release would confirm
   /// a stop that nobody has verified.
   bool is_stop_unconfirmed_ = false;

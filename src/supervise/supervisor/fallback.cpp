@@ -1,5 +1,6 @@
 #include "supervise/supervisor/fallback.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace duckduckgoose::supervise {
@@ -16,6 +17,8 @@ void Fallback::follow_lease(Step& step, bool is_working) {
   if (!step.in.lease) return;
   lease_end_ = step.in.lease->until +
                (step.workload != nullptr ? step.workload->safe_takeover_delay() : Duration{0});
+  if (step.workload != nullptr && step.workload->is_delay_default)
+    lease_end_ = std::clamp(step.in.lease->delay_end, step.in.lease->until, lease_end_);
   if (!is_working || !may_command_be_alive()) return;
   const Instant at = keeper::KillDeadlines{lease_end_, step.in.promise}.watchdog_thread;
   if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;

@@ -34,6 +34,9 @@ class LeaseSource {
     /// None: the lease has not been revoked.
     std::optional<Revocation> revocation{};
     Token token{};  ///< The fencing token, which the programs get as DUCK_TOKEN.
+    /// With a default takeover delay, no other machine starts before this time either. It never
+    /// decreases during a turn, but stops following `until` while renewals lack Grant::delayed.
+    Instant delay_end{};
   };
   /// The current lease. None: this machine does not hold one.
   [[nodiscard]] virtual std::optional<WorkLease> lease() const = 0;

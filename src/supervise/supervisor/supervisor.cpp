@@ -217,11 +217,12 @@ void Supervisor::on_acquired(Step& step, bool ok) {
   const auto hook_time =
       workload_->has_last_hook() ? std::optional{workload_->stop_timeout} : std::nullopt;
   step.out.request = Request::begin;
-  step.out.begin = {.work = {workload_->grace_for(step.in.promise), hook_time, is_warm(),
-                             workload_->safe_takeover_delay(), workload_->hook_reserve(),
-                             workload_->extended_grace(step.in.promise)},
-                    .end_cause = is_work ? phrases_.late_cause : why_hook,
-                    .environment = {}};
+  step.out.begin = {
+      .work = {workload_->grace_for(step.in.promise), hook_time, is_warm(),
+               workload_->safe_takeover_delay(), workload_->hook_reserve(),
+               workload_->extended_grace(step.in.promise), workload_->is_delay_default},
+      .end_cause = is_work ? phrases_.late_cause : why_hook,
+      .environment = {}};
 }
 
 /// Without a lease, the keeper stops the work as soon as it begins, which runs the last hook.

@@ -47,6 +47,8 @@ struct WorkloadSettings {
   /// How long the next machine waits after a lease expires without a confirmed stop
   /// (docs/protocol.md, rule N10). The programs get this much extra time to stop.
   Duration takeover_delay{0};
+  /// Nobody has set `takeover_delay`, so the extra time ends at WorkLease::delay_end (rule N19).
+  bool is_delay_default = false;
   /// These warnings are logged at startup and shown as notes in `status --all`.
   std::vector<SettingWarning> warnings{};
   /// The systemd unit that the command starts and monitors, such as "nginx.service". Empty: none.
@@ -61,6 +63,9 @@ struct WorkloadSettings {
 
   [[nodiscard]] bool has_command() const { return !programs.command.empty(); }
   [[nodiscard]] bool has_last_hook() const { return !programs.on_duck.empty(); }
+  [[nodiscard]] bool has_explicit_delay() const {
+    return takeover_delay > Duration{0} && !is_delay_default;
+  }
   /// The time from SIGTERM to SIGKILL: `grace` or its default, capped to fit into a lease with this
   /// promise (election timeout).
   [[nodiscard]] Duration grace_for(Duration promise) const {
@@ -87,10 +92,10 @@ struct WorkloadSettings {
                            : Duration{0};
   }
   /// The time limit for a planned stop (keeper::EndWork). The keeper kills the command
-  /// hook_reserve() before this limit, so the command gets at least `stop_timeout`, and never less
-  /// time than it would get in a network partition.
+  /// hook_reserve() before this limit, so the command gets at least `stop_timeout`. With an
+  /// explicit delay, it never gets less time than it would in a network partition.
   [[nodiscard]] Duration planned_stop_time(Duration promise) const {
-    if (takeover_delay == Duration{0}) return stop_timeout;
+    if (!has_explicit_delay()) return stop_timeout + hook_reserve();
     return std::max(stop_timeout + hook_reserve(), grace_for(promise) + safe_takeover_delay());
   }
   /// Adds a warning that contains nothing confidential.

@@ -40,7 +40,9 @@ class Goose {
                           .promise = its_promise,
                           .version = its_version,
                           .disabled = disabled,
-                          .confirmed_at = at(now)};
+                          .confirmed_at = at(now),
+                          .voters = voters,
+                          .links = links};
   }
 
   NameAllocator allocator{{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s)};
@@ -50,6 +52,8 @@ class Goose {
   std::uint64_t its_version = version;
   bool may_answer = true;
   std::vector<DisabledName> disabled;
+  std::vector<Member> voters;
+  std::vector<LinkedPeer> links;
 };
 
 inline constexpr RunnerId r1{1};

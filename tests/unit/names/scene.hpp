@@ -48,7 +48,8 @@ inline std::string words(const RenewResponse& answer) {
   std::string text;
   const auto add = [&text](const std::string& more) { text += (text.empty() ? "" : ", ") + more; };
   for (const Grant& it : answer.yours) {
-    add(it.name + " " + std::to_string(it.token.value) + (it.late ? " late" : ""));
+    add(it.name + " " + std::to_string(it.token.value) + (it.late ? " late" : "") +
+        (it.delayed ? " delayed" : ""));
   }
   for (const std::string& it : answer.end) add("end " + it);
   return text;

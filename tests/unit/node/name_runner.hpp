@@ -45,6 +45,9 @@ class NameRunner {
   [[nodiscard]] bool has_name() const {
     return runner_.until() && net::Loop::now() < *runner_.until();
   }
+  [[nodiscard]] bool has_default_delay() const {
+    return has_name() && runner_.delayed_until() == runner_.until();
+  }
   [[nodiscard]] Duration time_left() const {
     return has_name() ? *runner_.until() - net::Loop::now() : Duration{0};
   }

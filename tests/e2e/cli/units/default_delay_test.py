@@ -1,0 +1,82 @@
+"""A unit that asks for a long stop gets a takeover delay by default.
+
+As in unit_test.py, a script stands in for systemctl.
+"""
+
+import time
+
+from tests.e2e.cli.units import unit_test
+from tests.support import harness, sandbox
+
+NOT_GRANTED = "the default takeover delay gives the service no extra time"
+
+
+class WithDatabase(unit_test.WithRunner):
+    def long_stop(self, file: str = "web.service",
+                  line: str = "TimeoutStopSec=0") -> dict[str, object]:
+        """Writes a file of the unit, and returns the properties that it results in."""
+        path = self.home / "units" / file
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f"[Service]\n{line}\n")
+        if "/" not in file:
+            return {"TimeoutStopUSec": "infinity", "FragmentPath": path}
+        return {"TimeoutStopUSec": "infinity",
+                "DropInPaths": f"{path} {unit_test.LOADED['DropInPaths']}"}
+
+    def entry(self, node: harness.Node) -> dict[str, object]:
+        return next(iter(self.ask(node, "/names")["names"]), {})
+
+    def has_note(self, node: harness.Node) -> bool:
+        return NOT_GRANTED in node.command("status", "--all", "--json")[1]
+
+
+class Selection(WithDatabase):
+    def delay_with(self, properties: dict[str, object], lines: str = "") -> str:
+        """Returns what `status --name` says about the delay."""
+        node = self.first()
+        self.unit_is("inactive", **properties)
+        runner = self.runner(node.port, lines)
+        harness.until("the goose knows the runner", lambda: self.entry(node).get("runners"))
+        lines_shown = node.command("status", "--name", "web")[1].splitlines()
+        runner.stop()
+        node.kill()
+        return "".join(it for it in lines_shown if it.startswith("takeover delay"))
+
+    def test_unit_or_its_drop_in_asks_for_it(self) -> None:
+        for file, line in (("web.service", "TimeoutStopSec = 0"),
+                           ("web.service.d/a.conf", "TimeoutSec=0")):
+            self.assertIn("10 s (the default", self.delay_with(self.long_stop(file, line)))
+
+    def test_timeout_of_90_s_is_not_enough(self) -> None:
+        self.assertEqual(self.delay_with(self.long_stop() | {"TimeoutStopUSec": "1min 30s"}), "")
+
+    def test_timeout_that_the_unit_has_not_chosen_does_not_count(self) -> None:
+        self.assertEqual(self.delay_with(self.long_stop() | {"SourcePath": "/etc/init.d/web"}), "")
+        self.assertEqual(self.delay_with(self.long_stop(line="#TimeoutStopSec=0")), "")
+        self.assertEqual(self.delay_with(self.long_stop("service.d/all.conf")), "")
+
+    def test_explicit_delay_overrides_it(self) -> None:
+        self.assertEqual(self.delay_with(self.long_stop(), "DUCK_TAKEOVER_DELAY=0s"), "")
+        self.assertIn("10 s (from the service's settings)",
+                      self.delay_with(self.long_stop(), "DUCK_TAKEOVER_DELAY=10s"))
+
+
+class ExtraTime(WithDatabase):
+    def test_unit_outlives_its_lease_once_every_voter_has_confirmed_the_delay(self) -> None:
+        node, second, third = self.cluster_for_services()
+        third.kill()
+        self.runs(node, **self.long_stop())
+        harness.until("`status --all` has the note", lambda: self.has_note(node))
+        third.start()
+        harness.until("the note is gone", lambda: not self.has_note(node))
+        self.assertEqual((second.data / "delayed").read_text(), "web\n")
+        self.group_has(7)
+        self.on("stop", ":")
+        began = time.monotonic()
+        node.kill()
+        harness.until("the keeper has killed the unit", self.is_killed)
+        self.assertGreater(time.monotonic() - began, 7)
+
+
+if __name__ == "__main__":
+    sandbox.main()
