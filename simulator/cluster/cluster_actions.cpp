@@ -172,9 +172,12 @@ bool ClusterChaos::may_lose_disk(std::size_t place) {
   if (!goose || *goose == place) return false;
   const wire::Status status = cluster_.status(*goose);
   // The goose might not have noticed yet that another disk was lost. It might also be about to
-  // replace a long-silent voter that has just come back.
+  // replace a long-silent voter that has just come back, or to undo a change that is in flight.
+  const auto stamp_of = [this](std::size_t it) { return cluster_[it].core->saved().config.stamp; };
   std::vector<std::size_t> others = voters();
-  std::erase_if(others, [&](std::size_t it) { return it == place || !cluster_.status(it).goose; });
+  std::erase_if(others, [&](std::size_t it) {
+    return it == place || !cluster_.status(it).goose || stamp_of(it) != stamp_of(*goose);
+  });
   return status.tolerates.value_or(0) > 0 && others.size() > status.voters.value_or(0) / 2;
 }
 
