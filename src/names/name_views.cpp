@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "names/name_allocator.hpp"
@@ -10,6 +11,7 @@ namespace {
 std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant now) {
   using View = NameAllocator::View;
   std::map<std::string, View> views;
+  std::set<std::string> with_explicit_delay;
   for (const auto& [name, entry] : table.entries()) {
     if (entry.stopping) views[name] = {.token = entry.token, .stopping = entry.stopping};
     if (!entry.holder) continue;
@@ -27,6 +29,9 @@ std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant no
       if (holds_name(claim.is) && held != views.end() && held->second.holder == id) {
         held->second.is_moving = held->second.is_moving || table.must_yield(now, claim, id);
         held->second.stop = claim.stop;
+        held->second.holder_lacks_delay = claim.delay == Duration{0};
+        if (claim.delay > Duration{0} && !claim.default_delay)
+          with_explicit_delay.insert(claim.name);
         if (is_down(claim.link)) held->second.links_down.push_back(id);
       }
       if (claim.blocks && table.is_responsive(now, node)) views[claim.name].blocker = id;
@@ -42,7 +47,9 @@ std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant no
   for (auto& [name, view] : views) {
     view.name = name;
     view.delay = table.delay_of(now, name);
-    view.is_delay_default = view.delay == delay_default && table.has_default_delay(name);
+    view.is_delay_default = view.delay == delay_default && table.has_default_delay(name) &&
+                            !with_explicit_delay.contains(name);
+    view.holder_lacks_delay = view.holder_lacks_delay && view.is_delay_default;
     if (!view.holder) view.free_at = table.free_at(now, name);
     if (!view.holder) view.vip_owner = table.vip_owners().in_the_way_of(table, now, name);
     if (!view.holder && view.waiting.empty()) view.waiting = view.last_resorts;

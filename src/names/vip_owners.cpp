@@ -31,7 +31,8 @@ void VipOwners::assign(const Claim& claim) {
 
 /// The service that has or might still have the address. Failing that, the first of the enabled
 /// services that are waiting for it: the one that had it last, or else the one with the latest
-/// turn. `name` is returned only if no other service has the address too.
+/// turn. A service that has only just stopped counts as waiting, because its runners might be
+/// restarting. `name` is returned only if no other service has the address too.
 std::string VipOwners::owner_of(const NameAllocator& table, Instant now, const std::string& vip,
                                 const std::string& name) const {
   const auto lists_it = [&vip](const auto& it) { return std::ranges::binary_search(it.vips, vip); };
@@ -41,15 +42,17 @@ std::string VipOwners::owner_of(const NameAllocator& table, Instant now, const s
        ++it) {
     const std::string& user = it->first.second;
     const auto* const entry = table.entry_of(user);
-    const bool has_it = entry != nullptr && (entry->holder || entry->stopping) && lists_it(*entry);
+    const bool is_recent = entry != nullptr && lists_it(*entry);
+    const bool has_it = is_recent && (entry->holder || entry->stopping);
     if (has_it && user != name) return user;
     const auto waits_for_it = [&](const auto& node) {
       const Claim* const claim = table.waiting_claim(now, node, user, true);
       return claim != nullptr && lists_it(*claim);
     };
-    if (user != name && (table.is_disabled(user) ||
-                         std::ranges::none_of(table.nodes() | std::views::values, waits_for_it)))
-      continue;
+    const auto wants_it = [&] {
+      return is_recent || std::ranges::any_of(table.nodes() | std::views::values, waits_for_it);
+    };
+    if (user != name && (table.is_disabled(user) || !wants_it())) continue;
     const std::tuple rank{has_it, it->second, table.last_token_of(user)};
     if (rank <= best) continue;
     best = rank;

@@ -272,8 +272,9 @@ names::Report report_of(const RunnerFacts& facts) {
     report.notes.push_back(std::move(note));
   if (facts.lease_source.lacks_default_delay()) {
     report.notes.emplace_back(
-        "the default takeover delay gives the service no extra time to stop until every voter has "
-        "confirmed it; check that all voters are up and have been upgraded");
+        "the default takeover delay gives the service no extra time to stop until every voter is "
+        "up, has been upgraded and has confirmed it; DUCK_TAKEOVER_DELAY=10s would apply "
+        "regardless");
   }
   supervise::Condition condition = facts.lease_source.has_lease()
                                        ? with_lease(facts, now)

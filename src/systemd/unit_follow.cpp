@@ -173,6 +173,7 @@ class UnitFollower {
     if (ended == polled_.end() || std::ranges::any_of(polled_, has_crashed)) return;
     UpgradeWait{name_}.record(
         {.unit = static_cast<std::size_t>(ended - polled_.begin()), .at = os::now()});
+    if (UpgradeWait::is_dpkg_running()) return;  // A package has probably stopped the unit.
     const auto written = os::RunDirectory{name_}.write(
         os::RunDirectory::outside_stop,
         fmt::format("{0} was stopped by hand or exited at {1}, which restarts service {2}; to "

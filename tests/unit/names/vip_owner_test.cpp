@@ -67,6 +67,23 @@ TEST(VipOwner, loses_its_address_once_it_is_disabled_and_has_stopped) {
   EXPECT_EQ(goose.ask(31s, node(2), spare), "copy 1011002 late");
 }
 
+TEST(VipOwner, keeps_its_address_while_it_might_be_stopping_even_if_it_is_disabled) {
+  Goose goose;
+  Claim slow = with_vip(waits("web"));
+  slow.delay = 5s;
+  EXPECT_EQ(goose.ask(30s, node(3), {slow}), "web 1011001 late");
+  goose.disabled = {{.name = "web"}};
+  EXPECT_EQ(goose.ask(36s, node(2), {waiting_copy()}), "");
+  EXPECT_EQ(goose.ask(37s, node(2), {waiting_copy()}), "copy 1011002 late");
+}
+
+TEST(VipOwner, keeps_its_address_while_all_its_runners_restart) {
+  Goose goose = with_owner();
+  EXPECT_EQ(goose.ask(31s, node(3), {waiting_copy(), over("web", first)}), "");
+  EXPECT_EQ(goose.ask(32999ms, node(3), {waiting_copy()}), "");
+  EXPECT_EQ(goose.ask(33s, node(3), {waiting_copy()}), "copy 1011002 late");
+}
+
 TEST(VipOwner, never_ends_a_turn_that_an_earlier_goose_has_granted) {
   Goose goose;
   for (Duration now = 1s; now < 5s; now += 1s) {

@@ -47,6 +47,22 @@ TEST_F(ServiceDefaults, a_delay_gives_no_extra_time_while_a_voter_has_not_confir
   EXPECT_TRUE(cluster.until([&] { return holder.has_default_delay(); }, 5s));
 }
 
+TEST_F(ServiceDefaults, a_delay_that_only_a_spare_has_gets_a_note) {
+  const auto has_note = [this] {
+    return cluster.ask("a", "GET", "/status?figures").body.contains("no extra time to stop on");
+  };
+  std::optional<NameRunner> holder{std::in_place, cluster, "b", "db"};
+  ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
+  EXPECT_FALSE(has_note());
+  const NameRunner spare{cluster, "c", "db", default_delay()};
+  cluster.run_for(1s);
+  EXPECT_TRUE(has_note());
+  holder.reset();
+  ASSERT_TRUE(cluster.until([&] { return spare.has_name(); }));
+  cluster.run_for(1s);
+  EXPECT_FALSE(has_note());
+}
+
 TEST_F(ServiceDefaults, a_delay_is_forgotten_once_no_runner_has_it) {
   {
     const NameRunner holder{cluster, "b", "db", default_delay()};

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from tests.support import harness, sandbox
+from tests.support import harness, sandbox, status_client
 from tests.support.runner_fixture import Runner
 
 
@@ -36,9 +36,15 @@ class SharedVip(harness.ClusterTest):
         self.assertNotEqual(code, 0)
         self.assertIn("its virtual IP 10.0.0.7 belongs to the service web", out)
         self.assertEqual(c.command("spread")[0], 0)
+        self.assertIn("belongs to the service web", c.command("handover", "--name", "copy")[2])
+        for _ in range(2):
+            code, out, err = c.command("cordon", b.address)
+            self.assertEqual((code, "copy is still starting" in out + err), (0, False), out + err)
+        self.assertEqual(c.command("uncordon", b.address)[0], 0)
         self.assertEqual(c.command("disable", "web")[0], 0)
         self.until_shown(c, "copy", "state", "running")
-        self.assertEqual(c.command("enable", "web")[0], 0)
+        self.assertNotIn("name_differs", status_client.problem_codes(c.survey()))
+        self.assertIn("10.0.0.7 belongs to copy", c.command("enable", "web")[1])
         self.until_shown(c, "web", "vip_owner", "copy")
 
 
