@@ -43,7 +43,7 @@ TEST(DefaultDelay, stays_granted_while_a_voter_is_silent_but_not_once_it_has_res
   goose.ask(30s, node(2), {echo_only()});
   for (Duration now = 31s; now < 100s; now += 1s)
     EXPECT_EQ(goose.ask(now, node(3), {confirming_holder()}), "db 1011001 late delayed");
-  goose.links = {{.who = node(2, 2)}};
+  goose.links = {{.who = node(2, 2), .member = {}}};
   EXPECT_EQ(goose.ask(100s, node(3), {confirming_holder()}), "db 1011001 late");
   goose.links.clear();
   EXPECT_EQ(goose.ask(100100ms, node(3), {confirming_holder()}), "db 1011001 late");
@@ -126,6 +126,19 @@ TEST(DefaultDelay, counts_towards_the_limit_of_claims) {
   voter.agent.on_delay_list(at(0s), term, {2, {"db", "extra", "s1"}});
   EXPECT_EQ(voter.agent.echoes().names(), (std::vector<std::string>{"db", "s1"}));
   voter.attach(0s, RunnerId{1001}, "db");
+}
+
+TEST(DefaultDelay, reaches_the_runner_only_with_the_grant_that_allows_it) {
+  Node holder;
+  holder.hold(0s);
+  const auto is_delayed_after = [&holder](Duration now, bool delayed) {
+    holder.ask(now);
+    holder.read(now, {{.name = "mail", .token = first, .delayed = delayed}});
+    return holder.run(now, r1, first).delayed;
+  };
+  EXPECT_FALSE(is_delayed_after(100ms, false));
+  EXPECT_TRUE(is_delayed_after(200ms, true));
+  EXPECT_FALSE(is_delayed_after(300ms, false));
 }
 
 TEST(DefaultDelay, follows_only_the_renewals_that_allow_it_and_ends_with_the_turn) {

@@ -1,6 +1,7 @@
 """--kill-mode selects which of a command's processes receive SIGTERM."""
 
 import pathlib
+import shutil
 import sys
 
 from tests.support import harness
@@ -83,6 +84,15 @@ class KillMode(RunnersTest):
                            "setsid --fork {}; exec sleep 1000"):
                 with self.subTest(level=level, script=script):
                     self.assertEqual(self.stop_with(level, script), "worker has finished")
+
+    def test_default_mode_recognises_a_shell_that_an_upgrade_has_replaced(self):
+        self.pool.write_text(WORKER)
+        shell = pathlib.Path(shutil.copy("/bin/sh", self.folder))
+        node = self.run_one("--stop-timeout", harness.LONG,
+                            cmd=[str(shell), "-c", f"trap : TERM; setsid {self.line}; true"])
+        self.until_line("idle")
+        shell.unlink()
+        self.assertEqual(self.stop(node), "worker has finished")
 
     def test_default_mode_lets_a_supervisor_stop_the_children_in_its_other_groups(self):
         self.pool.write_text(SUPERVISOR)

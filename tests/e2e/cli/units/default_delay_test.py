@@ -7,6 +7,7 @@ import time
 
 from tests.e2e.cli.units import unit_test
 from tests.support import harness, sandbox
+from tests.support.runner_fixture import Runner
 
 NOT_GRANTED = "the default takeover delay gives the service no extra time"
 
@@ -50,6 +51,10 @@ class Selection(WithDatabase):
     def test_timeout_of_90_s_is_not_enough(self) -> None:
         self.assertEqual(self.delay_with(self.long_stop() | {"TimeoutStopUSec": "1min 30s"}), "")
 
+    def test_timeout_of_91_s_is_enough(self) -> None:
+        self.assertIn("10 s (the default",
+                      self.delay_with(self.long_stop() | {"TimeoutStopUSec": "1min 31s"}))
+
     def test_timeout_that_the_unit_has_not_chosen_does_not_count(self) -> None:
         self.assertEqual(self.delay_with(self.long_stop() | {"SourcePath": "/etc/init.d/web"}), "")
         self.assertEqual(self.delay_with(self.long_stop(line="#TimeoutStopSec=0")), "")
@@ -76,6 +81,33 @@ class ExtraTime(WithDatabase):
         node.kill()
         harness.until("the keeper has killed the unit", self.is_killed)
         self.assertGreater(time.monotonic() - began, 7)
+
+    def test_voter_confirms_the_delay_only_once_it_can_save_it(self) -> None:
+        node = self.first_for_services()
+        obstacle = node.data / "delayed.new"
+        obstacle.mkdir()
+        self.runs(node, **self.long_stop())
+        self.assert_says(node, f"cannot write {node.data}/delayed")
+        harness.until("`status --all` has the note", lambda: self.has_note(node))
+        obstacle.rmdir()
+        harness.until("the note is gone", lambda: not self.has_note(node))
+        self.assertEqual((node.data / "delayed").read_text(), "web\n")
+
+
+class FailedHook(WithDatabase):
+    def test_does_not_keep_the_service_from_moving(self) -> None:
+        node, second, _ = self.cluster_for_services()
+        broken, moved = self.home / "broken", self.home / "moved"
+        self.runs(node, f"DUCK_ON_DUCK=test ! -e {broken}", **self.long_stop())
+        harness.until("the service is running", lambda: self.entry(node).get("state") == "running")
+        (unit_test.NAMES / "web").unlink()
+        spare = self.node(Runner, second.port)
+        spare.log = self.home / "spare.log"
+        spare.start_for("web", "--", "sh", "-c", f"touch {moved}; exec sleep infinity")
+        harness.until("the spare is waiting", lambda: self.entry(node).get("waiting"))
+        broken.touch()
+        self.ask(node, "/names/web/handover", b"{}")
+        harness.until("the spare has started the service", moved.exists)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import io
 import subprocess
 import time
 
-from tests.e2e.cli.units import unit_runner_test, unit_test
+from tests.e2e.cli.units import unit_group_test, unit_runner_test, unit_test
 from tests.e2e.cli.units.unit_test import RUN
 from tests.support import harness, sandbox
 
@@ -101,6 +101,26 @@ class Follow(unit_test.WithScript):
         self.unit_ends()
         self.variables["DUCK_TOKEN"] = "9"
         self.assert_starts_without_waiting()
+
+
+class Group(unit_group_test.WithGroup):
+    def test_waits_for_the_unit_that_was_stopped(self) -> None:
+        hide_dpkg(self)
+        lock_dpkg(self)
+        (RUN / "times").write_text("0 90000000 1000000000")
+        self.variables["DUCK_TOKEN"] = "7"
+        self.units_are("active", "active")
+        follow = self.start("follow")
+        self.until_job(unit_group_test.START.format("web"))
+        self.goes_on(follow)
+        self.units_are("active", "inactive")
+        self.until_job(unit_group_test.STOP_ONESHOT)
+        self.units_are("inactive", "inactive")
+        follow.wait()
+        (self.home / "calls").write_text("")
+        self.assert_says(self.start("follow"), f"{WAITING}, which might be upgrading web.service")
+        self.units_are("inactive", "activating")
+        self.until_job(unit_group_test.START.format("stack"))
 
 
 class HealthCheck(unit_runner_test.UnitRunnerTest):

@@ -5,6 +5,7 @@ systemd.
 """
 
 import ctypes
+import os
 import signal
 import subprocess
 import sys
@@ -85,6 +86,15 @@ class OneUnit(unit_test.WithScript):
         harness.until("`systemctl show` hangs", (self.home / "hangs").exists)
         self.group_has(self.main.pid)
         send_kill_notice(follow, LONG)
+        self.main.until_signalled()
+
+    def test_is_resumed_so_that_it_can_handle_the_signal(self) -> None:
+        follow = self.follow()
+        self.main.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.main.pid, os.WSTOPPED)
+        send_kill_notice(follow, LONG)
+        harness.until("the process has been resumed",
+                      lambda: os.waitid(os.P_PID, self.main.pid, os.WCONTINUED | os.WNOHANG))
         self.main.until_signalled()
 
     def test_is_left_to_systemd_in_a_planned_stop(self) -> None:
