@@ -6,6 +6,14 @@
 #include "names/name_allocator.hpp"
 
 namespace duckduckgoose::names {
+namespace {
+
+bool has_vip(const NameAllocator::Entry* entry, const std::string& vip) {
+  return entry != nullptr && (entry->holder || entry->stopping) &&
+         std::ranges::binary_search(entry->vips, vip);
+}
+
+}  // namespace
 
 void VipOwners::add(const NameAllocator& table, const Claim& claim) {
   if (users_.size() > users_max_) {  // Removed services would accumulate.
@@ -29,43 +37,64 @@ void VipOwners::assign(const Claim& claim) {
   }
 }
 
-/// The service that has or might still have the address. Failing that, the first of the enabled
-/// services that are waiting for it: the one that had it last, or else the one with the latest
-/// turn. A service that has only just stopped counts as waiting, because its runners might be
-/// restarting. `name` is returned only if no other service has the address too.
-std::string VipOwners::owner_of(const NameAllocator& table, Instant now, const std::string& vip,
-                                const std::string& name) const {
-  const auto lists_it = [&vip](const auto& it) { return std::ranges::binary_search(it.vips, vip); };
-  std::string owner = name;
-  std::optional<std::tuple<bool, bool, Token>> best;
-  for (auto it = users_.lower_bound({vip, {}}); it != users_.end() && it->first.first == vip;
-       ++it) {
-    const std::string& user = it->first.second;
-    const auto* const entry = table.entry_of(user);
-    const bool is_recent = entry != nullptr && lists_it(*entry);
-    const bool has_it = is_recent && (entry->holder || entry->stopping);
-    if (has_it && user != name) return user;
-    const auto waits_for_it = [&](const auto& node) {
-      const Claim* const claim = table.waiting_claim(now, node, user, true);
-      return claim != nullptr && lists_it(*claim);
-    };
-    const auto wants_it = [&] {
-      return is_recent || std::ranges::any_of(table.nodes() | std::views::values, waits_for_it);
-    };
-    if (user != name && (table.is_disabled(user) || !wants_it())) continue;
-    const std::tuple rank{has_it, it->second, table.last_token_of(user)};
-    if (rank <= best) continue;
-    best = rank;
-    owner = user;
+/// The items of `users_` for one address.
+auto VipOwners::users_of(const std::string& vip) const {
+  return std::ranges::subrange{users_.lower_bound({vip, {}}), users_.lower_bound({vip + '\0', {}})};
+}
+
+/// Another service than `name` that has, or might still have, one of the addresses.
+std::optional<VipOwner> VipOwners::other_holder(const NameAllocator& table, const std::string& name,
+                                                const Vips& vips) const {
+  for (const std::string& vip : vips) {
+    for (const auto& [vip_and_user, had_it_last] : users_of(vip)) {
+      const std::string& user = vip_and_user.second;
+      if (user != name && has_vip(table.entry_of(user), vip))
+        return VipOwner{.vip = vip, .name = user};
+    }
   }
-  return owner;
+  return std::nullopt;
+}
+
+/// All waiting services are in one order. If each address had its own, two services that need the
+/// same two addresses could each keep one, and neither would start.
+VipOwners::Rank VipOwners::rank_of(const NameAllocator& table, const std::string& name,
+                                   const Vips& vips) const {
+  const auto had_it_last = [&](const std::string& vip) {
+    const auto user = users_.find({vip, name});
+    return user != users_.end() && user->second;
+  };
+  return {std::ranges::all_of(vips, had_it_last), std::ranges::any_of(vips, had_it_last),
+          table.last_token_of(name)};
+}
+
+/// True if `rival` is waiting for the address, could start, and goes first. A service that has only
+/// just stopped counts as waiting, because its runners might be restarting.
+bool VipOwners::goes_first(const NameAllocator& table, Instant now, const VipOwner& rival,
+                           const Claim& claim) const {
+  if (rival.name == claim.name || table.is_disabled(rival.name)) return false;
+  const Rank own_rank = rank_of(table, claim.name, claim.vips);
+  const auto wins_with = [&](const Vips& vips) {
+    if (!std::ranges::binary_search(vips, rival.vip) || other_holder(table, rival.name, vips))
+      return false;
+    const Rank rank = rank_of(table, rival.name, vips);
+    return rank == own_rank ? rival.name < claim.name : rank > own_rank;
+  };
+  const auto* const entry = table.entry_of(rival.name);
+  if (entry != nullptr && wins_with(entry->vips)) return true;
+  return std::ranges::any_of(table.nodes() | std::views::values, [&](const auto& node) {
+    const Claim* const waiting = table.waiting_claim(now, node, rival.name, true);
+    return waiting != nullptr && wins_with(waiting->vips);
+  });
 }
 
 std::optional<VipOwner> VipOwners::other_than(const NameAllocator& table, Instant now,
                                               const Claim& claim) const {
+  if (auto holder = other_holder(table, claim.name, claim.vips)) return holder;
   for (const std::string& vip : claim.vips) {
-    if (std::string owner = owner_of(table, now, vip, claim.name); owner != claim.name)
-      return VipOwner{.vip = vip, .name = std::move(owner)};
+    for (const auto& [vip_and_user, had_it_last] : users_of(vip)) {
+      VipOwner rival{.vip = vip, .name = vip_and_user.second};
+      if (goes_first(table, now, rival, claim)) return rival;
+    }
   }
   return std::nullopt;
 }

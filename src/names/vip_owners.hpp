@@ -6,6 +6,7 @@
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "names/messages.hpp"
 
@@ -39,8 +40,18 @@ class VipOwners {
   [[nodiscard]] auto state() const { return std::tie(users_); }
 
  private:
-  [[nodiscard]] std::string owner_of(const NameAllocator& table, Instant now,
-                                     const std::string& vip, const std::string& name) const;
+  using Vips = std::vector<std::string>;
+  /// Whether a service was the last to have all of its addresses, or any, and its latest token.
+  using Rank = std::tuple<bool, bool, Token>;
+
+  [[nodiscard]] auto users_of(const std::string& vip) const;
+  [[nodiscard]] std::optional<VipOwner> other_holder(const NameAllocator& table,
+                                                     const std::string& name,
+                                                     const Vips& vips) const;
+  [[nodiscard]] Rank rank_of(const NameAllocator& table, const std::string& name,
+                             const Vips& vips) const;
+  [[nodiscard]] bool goes_first(const NameAllocator& table, Instant now, const VipOwner& rival,
+                                const Claim& claim) const;
 
   /// Each claimed virtual IP with each name that has claimed it. True: that name had it last.
   std::map<std::pair<std::string, std::string>, bool> users_;

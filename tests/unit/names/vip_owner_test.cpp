@@ -84,6 +84,32 @@ TEST(VipOwner, keeps_its_address_while_all_its_runners_restart) {
   EXPECT_EQ(goose.ask(33s, node(3), {waiting_copy()}), "copy 1011002 late");
 }
 
+Claim with_both_vips(Claim claim) {
+  claim.vips = {"10.0.0.7", "10.0.0.8"};
+  return claim;
+}
+
+TEST(VipOwner, is_never_a_service_that_cannot_start) {
+  Goose goose = with_owner();
+  EXPECT_EQ(
+      goose.ask(31s, node(2), {with_both_vips(waits("copy")), with_vip(waits("mail"), "10.0.0.8")}),
+      "mail 1011002 late");
+}
+
+TEST(VipOwner, is_one_of_two_services_that_each_had_one_of_their_addresses_last) {
+  Goose goose = with_owner();
+  EXPECT_EQ(goose.ask(30s, node(1), {with_vip(waits("copy"), "10.0.0.8")}), "copy 1011002 late");
+  EXPECT_EQ(goose.ask(40s, node(2), {with_both_vips(waits("copy")), with_both_vips(waits("web"))}),
+            "copy 1011003 late");
+}
+
+TEST(VipOwner, keeps_its_only_address_from_a_service_that_had_just_another_of_its_own) {
+  Goose goose = with_owner();
+  EXPECT_EQ(goose.ask(30s, node(1), {with_vip(waits("copy"), "10.0.0.8")}), "copy 1011002 late");
+  EXPECT_EQ(goose.ask(32s, node(2), {with_both_vips(waits("copy")), with_vip(waits("web"))}),
+            "web 1011003");
+}
+
 TEST(VipOwner, never_ends_a_turn_that_an_earlier_goose_has_granted) {
   Goose goose;
   for (Duration now = 1s; now < 5s; now += 1s) {

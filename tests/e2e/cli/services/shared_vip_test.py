@@ -35,6 +35,8 @@ class SharedVip(harness.ClusterTest):
         code, out, _ = c.command("status", "--name", "copy")
         self.assertNotEqual(code, 0)
         self.assertIn("its virtual IP 10.0.0.7 belongs to the service web", out)
+        self.assertEqual({"name_nowhere", "name_differs"} & status_client.problem_codes(c.survey()),
+                         {"name_nowhere"})
         self.assertEqual(c.command("spread")[0], 0)
         self.assertIn("belongs to the service web", c.command("handover", "--name", "copy")[2])
         for _ in range(2):
