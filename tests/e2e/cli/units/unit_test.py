@@ -209,7 +209,9 @@ class Follow(WithScript):
     def test_reports_a_missing_systemctl(self) -> None:
         self.variables["PATH"] = str(self.home)
         (self.home / "systemctl").unlink()
-        self.assert_ends(self.start("follow"), harness.TRY_AGAIN, "No such file or directory")
+        follow = self.start("follow")
+        self.assertEqual(follow.wait(), harness.TRY_AGAIN)
+        self.assertRegex(follow.words(), "`systemctl start web.service` failed: .*No such file")
 
     def test_exits_while_systemd_is_unresponsive_only_if_the_cgroup_is_empty(self) -> None:
         self.group_has(7)
