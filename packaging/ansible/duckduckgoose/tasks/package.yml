@@ -9,7 +9,7 @@
 
 # The apt and dnf modules need more Python packages on the host, and cannot check a file that
 # --check has not copied.
-- name: Compare the package with the installed version
+- name: Compare the package with the installed version  # noqa: command-instead-of-shell
   ansible.builtin.shell: "{{ _ddg_commands[_ddg_format].is_installed }}"
   check_mode: false
   register: _ddg_upgrade
