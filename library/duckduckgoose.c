@@ -1,7 +1,8 @@
 // See duckduckgoose.h for the API, and section 12 of docs/protocol.md for the protocol.
 //
-// Each election has a thread that talks to the node. All functions and threads share one lock,
-// which is held for only microseconds at a time.
+// Each election has a thread that talks to the node, and one more thread watches the program's
+// descendants. All functions and threads share one lock, which is held for only microseconds at a
+// time.
 #define _GNU_SOURCE 1  // NOLINT(bugprone-reserved-identifier)
 #include "duckduckgoose.h"
 
@@ -18,7 +19,9 @@
 #include <sys/eventfd.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -329,6 +332,142 @@ static void read_message(struct rules* r, int64_t now, const char* message) {
   if (is_true(message, "end")) must_end(r, now, "the service is moving to another machine");
 }
 
+// ---- Ties, which make the kernel kill this process's descendants when it dies.
+//
+// A tie is a pair of sockets. When either end closes, the kernel sends SIGKILL to the owner of the
+// other end, so nothing needs to run after this process has died.
+//
+// This code runs in a thread with a descriptor table of its own. Ties therefore cost the program no
+// descriptors, and no forked child inherits them. It makes raw system calls, because stdio and the
+// sanitizers assume that a descriptor is the same file in every thread.
+
+struct tie {
+  pid_t process;
+  int is_spared;  // The process is older than the elections, so its sockets only identify it.
+  int fds[2];     // -1: there were no descriptors left.
+};
+
+struct ties {
+  struct tie* all;
+  size_t count;
+  size_t capacity;
+  int has_own_table;  // Without it, which takes Linux 5.9, a tie gets no sockets.
+};
+
+// A process with its own session is meant to outlive its parent.
+static int is_in_our_session(pid_t process) { return getsid(process) == getsid(0); }
+
+static void add_tie(struct ties* ties, pid_t process, int is_spared) {
+  for (size_t i = 0; i < ties->count; ++i) {
+    if (ties->all[i].process == process) return;
+  }
+  if (!is_in_our_session(process)) return;
+  if (ties->count == ties->capacity) {
+    struct tie* const more = realloc(ties->all, (2 * ties->capacity + 8) * sizeof *more);
+    if (more == NULL) return;
+    ties->all = more;
+    ties->capacity = 2 * ties->capacity + 8;
+  }
+  struct tie tie = {process, is_spared, {-1, -1}};
+  if (!ties->has_own_table || syscall(SYS_socketpair, AF_UNIX, SOCK_STREAM, 0, tie.fds) != 0) {
+    tie.fds[0] = tie.fds[1] = -1;
+  }
+  for (int i = 0; i < 2 && tie.fds[i] >= 0; ++i) {
+    syscall(SYS_fcntl, tie.fds[i], F_SETSIG, SIGKILL);
+    syscall(SYS_fcntl, tie.fds[i], F_SETOWN, process);
+    if (!is_spared) syscall(SYS_fcntl, tie.fds[i], F_SETFL, O_ASYNC);
+  }
+  ties->all[ties->count++] = tie;
+}
+
+// Removes a tie without harming its process.
+static void remove_tie(struct ties* ties, size_t index) {
+  const int* const fds = ties->all[index].fds;
+  for (int i = 0; i < 2 && fds[i] >= 0; ++i) syscall(SYS_fcntl, fds[i], F_SETOWN, 0);
+  for (int i = 0; i < 2 && fds[i] >= 0; ++i) syscall(SYS_close, fds[i]);
+  ties->all[index] = ties->all[--ties->count];
+}
+
+static void release_ties(struct ties* ties) {
+  for (size_t i = ties->count; i-- > 0;) {
+    if (!ties->all[i].is_spared) remove_tie(ties, i);
+  }
+}
+
+// Whether the process has exited, or has started its own session. Only sockets can prove that a PID
+// has not been reused, so a descendant without them must be found again.
+static int is_stale(const struct tie* tie) {
+  if (!is_in_our_session(tie->process)) return 1;
+  if (tie->fds[0] < 0) return !tie->is_spared;
+  return syscall(SYS_fcntl, tie->fds[0], F_GETOWN) != tie->process;
+}
+
+// Ties are added while `threads` and the file are open, so they leave room for the next scan.
+static void tie_children_of_thread(struct ties* ties, long threads, const char* id, int is_spared) {
+  char text[4096];
+  snprintf(text, sizeof text, "%.10s/children", id);
+  const long file = syscall(SYS_openat, threads, text, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return;
+  pid_t child = 0;
+  for (long size = 0; (size = syscall(SYS_read, file, text, sizeof text)) > 0;) {
+    for (long i = 0; i < size; ++i) {  // A space follows every number.
+      if (text[i] == ' ') add_tie(ties, child, is_spared);
+      child = text[i] == ' ' ? 0 : 10 * child + (text[i] - '0');
+    }
+  }
+  syscall(SYS_close, file);
+}
+
+static void tie_children(struct ties* ties, pid_t parent, int is_spared) {
+  enum { length_offset = 16, name_offset = 19 };  // In a linux_dirent64; see getdents(2).
+  char entries[4096] __attribute__((aligned(8)));
+  snprintf(entries, sizeof entries, "/proc/%d/task", (int)parent);
+  const long threads = syscall(SYS_openat, AT_FDCWD, entries, O_RDONLY | O_CLOEXEC);
+  if (threads < 0) return;
+  for (long size = 0; (size = syscall(SYS_getdents64, threads, entries, sizeof entries)) > 0;) {
+    unsigned short length = 0;
+    for (const char* entry = entries; entry < entries + size; entry += length) {
+      memcpy(&length, entry + length_offset, sizeof length);
+      const char* const id = entry + name_offset;
+      if (*id != '.') tie_children_of_thread(ties, threads, id, is_spared);
+    }
+  }
+  syscall(SYS_close, threads);
+}
+
+// Whether there are children, and /proc shows them with the PIDs of this process's namespace.
+static int has_visible_children(void) {
+  siginfo_t ignored;
+  char self[16] = "";
+  return waitid(P_ALL, 0, &ignored, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+         readlink("/proc/self", self, sizeof self - 1) > 0 && strtol(self, NULL, 10) == getpid();
+}
+
+// Updates the ties, and returns the number of descendants. Each of them gets the signal `number`,
+// unless that is 0, before its children are listed.
+static size_t tie_descendants(struct ties* ties, int number) {
+  for (size_t i = ties->count; i-- > 0;) {
+    if (is_stale(&ties->all[i])) remove_tie(ties, i);
+  }
+  if (has_visible_children()) tie_children(ties, getpid(), 0);
+  size_t count = 0;
+  for (size_t i = 0; i < ties->count; ++i) {  // The list grows meanwhile.
+    if (ties->all[i].is_spared) continue;
+    ++count;
+    if (number != 0) kill(ties->all[i].process, number);
+    tie_children(ties, ties->all[i].process, 0);
+  }
+  return count;
+}
+
+// Stops each descendant first, because the new child of a killed process could not be found.
+static void kill_descendants(struct ties* ties) {
+  tie_descendants(ties, SIGSTOP);
+  for (size_t i = 0; i < ties->count; ++i) {
+    if (!ties->all[i].is_spared) kill(ties->all[i].process, SIGKILL);
+  }
+}
+
 // ---- An election: the rules, the connection to the node, and the kill timer.
 
 struct ddg_election {
@@ -354,7 +493,8 @@ struct ddg_election {
   uint64_t explained;  // The token of the last turn for which explain_kill() was called.
   int is_inherited;    // This process was forked from the one that joined.
   int wakes;  // The calls that have yet to see the last ddg_wake(): wakes_wait, wakes_sleep.
-  int leaves;
+  int is_closed;
+  int defers_sigterm;
   // ddg_goes_on() reads these two fields without the lock. On a 32-bit machine, the reads are
   // atomic only if the fields are aligned.
   uint64_t token __attribute__((aligned(8)));
@@ -362,8 +502,22 @@ struct ddg_election {
   ddg_election* next;  // In `elections`.
 };
 
+// The thread that ties this process's descendants to it while an election that kills has a turn.
+struct watcher {
+  pthread_t thread;
+  pthread_cond_t change;  // Signals a request, and the end of each round.
+  uint64_t requested;     // The number of the last request for a round.
+  uint64_t served;        // The last request that a complete round has followed.
+  int64_t kills_at;       // The result of soonest_kill() in the last round.
+  int waiting;            // The number of threads in await_round().
+  int must_exit;
+};
+
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static ddg_election* elections;  // All elections that this process has joined.
+static ddg_election* elections;  // All open elections that this process has joined.
+static pid_t joined_process;     // A child of vfork() or clone() has not run in_child().
+static int is_exiting;
+static struct watcher* watcher;  // NULL: no election kills.
 static uint64_t memory_token;
 static const ddg_options default_options;
 static __thread const char* join_error;  // Why the last ddg_join() rejected its arguments.
@@ -411,6 +565,28 @@ static void end_process(int number) {
   _exit(128 + SIGKILL);
 }
 
+// When this election's turn is so nearly over that the watcher kills the program's descendants.
+static int64_t kills_at(const ddg_election* e) {
+  const struct rules* const r = &e->rules;
+  return e->kills && r->begun ? over_at(r) - sooner(r->reserve / 10, r->stop / 20) : NEVER;
+}
+
+static uint64_t request_round(struct watcher* w) {
+  pthread_cond_broadcast(&w->change);
+  return ++w->requested;
+}
+
+// Brings the ties up to date, and releases the lock meanwhile. The watcher waits for nothing but
+// the lock, so this takes at most two scans.
+static void await_round(void) {
+  struct watcher* const w = watcher;
+  const uint64_t round = request_round(w);
+  ++w->waiting;
+  while (w->served < round) pthread_cond_wait(&w->change, &mutex);
+  --w->waiting;
+  if (w->must_exit) request_round(w);
+}
+
 // Ends every sleep in progress. Nobody reads the eventfd, so no sleeper can miss the event, even if
 // another turn has begun by the time it runs. Later sleeps get a new eventfd.
 static void interrupt_sleeps(ddg_election* e) {
@@ -438,6 +614,7 @@ static void publish_state(ddg_election* e) {
   __atomic_store_n(&e->token, r->token, __ATOMIC_SEQ_CST);
   __atomic_store_n(&e->good_until, good_until(r), __ATOMIC_SEQ_CST);
   if (e->kills) set_timer(e, over_at(r));
+  if (kills_at(e) != NEVER && kills_at(e) < watcher->kills_at) request_round(watcher);
   if (good_until(r) == 0 || __atomic_load_n(&e->wakes, __ATOMIC_SEQ_CST) & wakes_sleep) {
     interrupt_sleeps(e);
   }
@@ -458,6 +635,146 @@ static void grant_in_memory(const char* name) {
   if (next == NULL) return;
   begin_turn(&next->rules, now, ++memory_token, NEVER);
   publish_state(next);
+}
+
+// ---- SIGTERM; see ddg_defer_sigterm().
+
+static pid_t sigterm_deferrer;  // This process while an election defers SIGTERM, and otherwise 0.
+static int has_sigterm;
+static int sigterm_fd = -1;  // Becomes readable on SIGTERM. A handler can use it at any time.
+
+static int is_sigterm_handler(void (*handler)(int)) {
+  struct sigaction current;
+  return sigaction(SIGTERM, NULL, &current) == 0 && current.sa_handler == handler;
+}
+
+static int is_sigterm_deferred(void) {
+  return __atomic_load_n(&sigterm_deferrer, __ATOMIC_SEQ_CST) == getpid();
+}
+
+static void on_sigterm(int number);
+
+static void stop_deferring_sigterm(void) {
+  __atomic_store_n(&sigterm_deferrer, 0, __ATOMIC_SEQ_CST);
+  if (is_sigterm_handler(on_sigterm)) signal(SIGTERM, SIG_DFL);
+}
+
+// The kernel would discard the signal for PID 1, which would then live on without its work.
+static void deliver_sigterm(void) {
+  if (getpid() == 1 && is_sigterm_handler(SIG_DFL)) _exit(128 + SIGTERM);
+  kill(getpid(), SIGTERM);
+}
+
+static void on_sigterm(int number) {
+  const int error = errno;
+  // A later handler might call its predecessor, without meaning to terminate the process.
+  const int is_meant = is_sigterm_handler(on_sigterm) || is_sigterm_handler(SIG_DFL);
+  if (is_meant && is_sigterm_deferred()) {
+    __atomic_store_n(&has_sigterm, 1, __ATOMIC_SEQ_CST);
+    eventfd_write(sigterm_fd, 1);
+  }
+  // Ask again, because the last election can have left without seeing `has_sigterm`.
+  if (is_meant && !is_sigterm_deferred()) {
+    signal(number, SIG_DFL);
+    deliver_sigterm();
+  }
+  errno = error;
+}
+
+static int is_terminating(const ddg_election* e) {
+  return e->defers_sigterm && __atomic_load_n(&has_sigterm, __ATOMIC_SEQ_CST);
+}
+
+// Whether SIGTERM must still wait for this election. If it kills, the watcher limits that wait.
+static int holds_sigterm_back(const ddg_election* e, int64_t now) {
+  const struct rules* const r = &e->rules;
+  if (!is_terminating(e) || r->wants) return e->defers_sigterm;
+  return r->begun ? e->kills || now < over_at(r) : e->is_greeted && r->ask_at != NEVER;
+}
+
+// Restores the default action once no election needs the deferral, and delivers a deferred signal.
+static void settle_sigterm(int64_t now) {
+  if (!is_sigterm_deferred()) return;
+  for (const ddg_election* e = elections; e != NULL; e = e->next) {
+    if (holds_sigterm_back(e, now)) return;
+  }
+  // The ties of a turn that has only just ended must be gone before the process dies.
+  if (watcher != NULL && __atomic_load_n(&has_sigterm, __ATOMIC_SEQ_CST)) await_round();
+  stop_deferring_sigterm();
+  if (!__atomic_exchange_n(&has_sigterm, 0, __ATOMIC_SEQ_CST)) return;
+  deliver_sigterm();
+  // The program might have installed a handler since, and live on. It must then compete again.
+  eventfd_t ignored = 0;
+  eventfd_read(sigterm_fd, &ignored);
+  for (ddg_election* e = elections; e != NULL; e = e->next) {
+    if (e->defers_sigterm) eventfd_write(e->change_fd, 1);
+    e->defers_sigterm = 0;
+  }
+}
+
+// ---- The watcher's thread.
+
+// The earliest kills_at() of all elections. NEVER: none that kills has a turn.
+static int64_t soonest_kill(void) {
+  int64_t soonest = NEVER;
+  for (const ddg_election* e = elections; e != NULL; e = e->next) {
+    soonest = sooner(soonest, kills_at(e));
+  }
+  return soonest;
+}
+
+// Does the timer's job a moment early, because a large process closes its ties late. The lock stays
+// held, so that a task whose command has just been killed cannot end its turn and carry on.
+static void kill_program(struct ties* ties, int is_terminated) {
+  kill_descendants(ties);
+  if (is_terminated) stop_deferring_sigterm();
+  if (is_terminated && is_sigterm_handler(SIG_DFL)) deliver_sigterm();
+  kill(getpid(), SIGKILL);
+  end_process(SIGKILL);
+}
+
+// Without a turn, there is nothing to look for until the next request.
+static void await_request(struct watcher* w, int64_t pause) {
+  const int64_t end = time_of(CLOCK_MONOTONIC) + pause;
+  const struct timespec limit = {end / (1000 * MS), end % (1000 * MS) * 1000};
+  if (w->kills_at == NEVER) {
+    pthread_cond_wait(&w->change, &mutex);
+  } else {
+    pthread_cond_timedwait(&w->change, &mutex, &limit);
+  }
+}
+
+static void* run_watcher(void* argument) {
+  enum { close_range_number = 436, close_range_unshare = 2 };  // Older headers lack both.
+  struct watcher* const w = argument;
+  struct ties ties = {0};
+  ties.has_own_table = syscall(close_range_number, 0, UINT_MAX, close_range_unshare) == 0;
+  // Such as a proxy or a logger that a start script has launched before its `exec`.
+  if (has_visible_children()) tie_children(&ties, getpid(), 1);
+  int64_t pause = 0;
+  lock();
+  while (!w->must_exit || w->waiting != 0) {
+    const uint64_t round = w->requested;
+    const int has_turn = soonest_kill() != NEVER;
+    unlock();
+    if (!has_turn) release_ties(&ties);
+    const size_t count = has_turn ? tie_descendants(&ties, 0) : 0;
+    lock();
+    w->kills_at = soonest_kill();
+    const int64_t left = w->kills_at - now_us();
+    const int is_terminated = __atomic_load_n(&has_sigterm, __ATOMIC_SEQ_CST);
+    if (left <= 0 && (count != 0 || is_terminated)) kill_program(&ties, is_terminated);
+    w->served = round;
+    pthread_cond_broadcast(&w->change);
+    // Look more often at the start of a turn, when the work usually starts its commands.
+    pause = has_turn ? sooner(2 * pause + MS, 100 * MS) : 0;
+    const int is_asked = w->requested != round || (w->must_exit && w->waiting == 0);
+    if (!is_asked) await_request(w, sooner(pause, left > MS ? left : MS));
+  }
+  unlock();
+  while (ties.count != 0) remove_tie(&ties, 0);
+  free(ties.all);
+  return NULL;
 }
 
 // ---- The election's thread.
@@ -616,6 +933,12 @@ static void* run_thread(void* election) {
   while (1) {
     int64_t now = now_us();
     lapse(r, now);
+    const int terminates = is_terminating(e);
+    if (terminates && r->wants) {
+      r->wants = 0;
+      r->ask_at = 0;
+      must_end(r, now, "the process has received SIGTERM");
+    }
     if (!e->is_greeted && now >= e->retry_at) dial(e, now);
     if (e->is_greeted && now >= reports_at(r)) send_problem(e, now);
     if (e->is_greeted && now >= r->ask_at) {
@@ -624,7 +947,8 @@ static void* run_thread(void* election) {
       if (!send_message(e, ask)) try_later(e, now);
     }
     publish_state(e);
-    if (e->leaves) break;
+    if (e->is_closed) break;
+    if (terminates) settle_sigterm(now);
     if (now >= explains_at(e)) explain_kill(e);
     int64_t next = sooner(lapses_at(r), e->is_greeted ? r->ask_at : e->retry_at);
     next = sooner(next, explains_at(e));
@@ -632,10 +956,13 @@ static void* run_thread(void* election) {
     // Re-arm the timer halfway to the deadline; otherwise it would kill the process too early.
     const int64_t over = sooner(r->until + r->overtime, r->deadline);
     if (e->kills && over > now) next = sooner(next, (now + over) / 2);
-    struct pollfd fds[] = {{e->thread_fd, POLLIN, 0}, {e->socket_fd, POLLIN, 0}};
+    if (terminates && over > now) next = sooner(next, over);
+    struct pollfd fds[] = {{e->thread_fd, POLLIN, 0},
+                           {e->socket_fd, POLLIN, 0},
+                           {e->defers_sigterm && !terminates ? sigterm_fd : -1, POLLIN, 0}};
     unlock();
     const int64_t pause = next > now ? (next - now) / MS + 1 : 0;
-    poll(fds, 2, next == NEVER ? -1 : (int)sooner(pause, INT_MAX));
+    poll(fds, 3, next == NEVER ? -1 : (int)sooner(pause, INT_MAX));
     lock();
     now = now_us();
     lapse(r, now);
@@ -667,9 +994,35 @@ static void in_child(void) {
     dup3(e->thread_fd, e->change_fd, O_CLOEXEC);
   }
   elections = NULL;
+  watcher = NULL;
+  is_exiting = has_sigterm = 0;
+  stop_deferring_sigterm();
+  if (sigterm_fd >= 0) close(sigterm_fd);
+  sigterm_fd = -1;
   unlock();
 }
 static void watch_forks(void) { pthread_atfork(lock, unlock, in_child); }
+
+// Declines every turn that the program has not fetched, because the node would take the exit for a
+// death. If a turn is in progress, this also ties the processes that have only just been started.
+__attribute__((destructor)) static void at_exit(void) {
+  // A signal handler can call exit() while its thread holds the lock.
+  const struct timespec limit = {time(NULL) + 2, 0};
+  if (__atomic_load_n(&joined_process, __ATOMIC_SEQ_CST) != getpid()) return;
+  if (pthread_mutex_timedlock(&mutex, &limit) != 0) return;
+  is_exiting = 1;
+  for (ddg_election* e = elections; e != NULL; e = e->next) {
+    if (e->rules.begun) continue;
+    char ask[message_max];
+    e->rules.wants = 0;
+    end_turn(&e->rules);
+    if (!e->is_greeted) continue;
+    write_ask(&e->rules, now_us(), ask);
+    send_message(e, ask);
+  }
+  if (soonest_kill() != NEVER) await_round();
+  unlock();
+}
 
 static int is_name(const char* name) {
   static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -747,27 +1100,61 @@ static int make_timer(ddg_election* e) {
   return e->kills;
 }
 
-// Starts the thread with all signals blocked except the kill timer's, so that the program's own
+// Starts a thread with all signals blocked except the kill timer's, so that the program's own
 // threads receive them.
-static int start_thread(ddg_election* e) {
+static int start_thread(pthread_t* thread, void* (*run)(void*), void* argument) {
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
   if (getpid() == 1) sigdelset(&all, SIGRTMAX);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  const int error = pthread_create(&e->thread, NULL, run_thread, e);
+  const int error = pthread_create(thread, NULL, run, argument);
   pthread_sigmask(SIG_SETMASK, &before, NULL);
   return error == 0;
 }
 
-static void release(ddg_election* e) {
+// Returns 0 on failure.
+static int start_watcher(void) {
+  struct watcher* const w = calloc(1, sizeof *w);
+  if (w == NULL) return 0;
+  pthread_condattr_t attributes;
+  pthread_condattr_init(&attributes);
+  pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+  pthread_cond_init(&w->change, &attributes);
+  if (!start_thread(&w->thread, run_watcher, w)) {
+    free(w);
+    return 0;
+  }
+  watcher = w;
+  return 1;
+}
+
+// Removes an election from the list, and ends whatever no other election needs.
+static void unlist(ddg_election* e) {
   lock();
   ddg_election** at = &elections;
-  while (*at != NULL && *at != e) at = &(*at)->next;
-  if (*at == e) *at = e->next;
+  while (*at != e) at = &(*at)->next;
+  *at = e->next;
   disconnect(e, NEVER);
-  unlock();
   if (e->kills) timer_delete(e->timer);
+  e->kills = 0;
+  settle_sigterm(now_us());
+  const ddg_election* killer = elections;
+  while (killer != NULL && !killer->kills) killer = killer->next;
+  struct watcher* const w = killer == NULL ? watcher : NULL;
+  if (w != NULL) {
+    watcher = NULL;
+    w->must_exit = 1;
+    request_round(w);
+  }
+  unlock();
+  if (w == NULL) return;
+  pthread_join(w->thread, NULL);
+  pthread_cond_destroy(&w->change);
+  free(w);
+}
+
+static void release(ddg_election* e) {
   if (e->change_fd >= 0) close(e->change_fd);
   if (e->thread_fd >= 0) close(e->thread_fd);
   if (e->sleep_fd >= 0) close(e->sleep_fd);
@@ -797,11 +1184,15 @@ ddg_election* ddg_join(const char* name, const ddg_options* options) {
   lock();
   e->next = elections;
   elections = e;
+  __atomic_store_n(&joined_process, getpid(), __ATOMIC_SEQ_CST);
+  const int is_watched = !e->kills || watcher != NULL || start_watcher();
+  if (watcher != NULL && watcher->served == 0) await_round();  // It lists the children to spare.
   if (!is_in_memory(e)) dial(e, now_us());  // so that ddg_why() can report a missing node
-  const int is_started = r->wants = start_thread(e);
+  const int is_started = r->wants = is_watched && start_thread(&e->thread, run_thread, e);
   publish_state(e);
   unlock();
   if (is_started) return e;
+  unlist(e);
 failed:
   release(e);
   errno = error;
@@ -838,15 +1229,15 @@ int ddg_wait(ddg_election* e, int timeout_ms, uint64_t* token) {
     if (begins) {
       fetch_turn(r);
       *token = r->token;
-    } else if (r->until != 0 && !r->begun) {
+    } else if ((r->until != 0 && !r->begun) || e->is_closed) {
       r->must_notify = 1;  // for the next call
     }
-    if (!r->wants) {
+    if (!r->wants && !e->is_closed && !is_exiting && !is_terminating(e)) {
       r->wants = 1;
       r->ask_at = 0;
       eventfd_write(e->thread_fd, 1);
     }
-    const int is_over = r->begun || is_woken || now_us() >= until;
+    const int is_over = r->begun || is_woken || e->is_closed || now_us() >= until;
     end(e);
     if (is_over) return begins;
     await_readable(e->change_fd, until);
@@ -918,13 +1309,33 @@ void ddg_report_problem(ddg_election* e, uint64_t token, const char* text) {
   if (is_sooner) eventfd_write(e->thread_fd, 1);
 }
 
+// After the last turn, waits until the ties are gone, because the program might exit right away.
+static void finish_turn(ddg_election* e) {
+  const int was_tying = kills_at(e) != NEVER;
+  end_turn(&e->rules);
+  publish_state(e);
+  eventfd_write(e->thread_fd, 1);
+  if (was_tying && soonest_kill() == NEVER) await_round();
+}
+
 void ddg_stopped(ddg_election* e, uint64_t token) {
   begin(e);
-  if (e->rules.begun && e->rules.token == token) {
-    end_turn(&e->rules);
+  if (e->rules.begun && e->rules.token == token) finish_turn(e);
+  end(e);
+}
+
+void ddg_defer_sigterm(ddg_election* e) {
+  const struct sigaction defer = {.sa_handler = on_sigterm, .sa_flags = SA_RESTART};
+  lock();
+  const int is_free = is_sigterm_handler(SIG_DFL) || is_sigterm_handler(on_sigterm);
+  if (is_free && sigterm_fd < 0) sigterm_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+  if (is_free && sigterm_fd >= 0 && !e->is_closed && !e->is_inherited) {
+    e->defers_sigterm = 1;
+    __atomic_store_n(&sigterm_deferrer, getpid(), __ATOMIC_SEQ_CST);
+    sigaction(SIGTERM, &defer, NULL);
     eventfd_write(e->thread_fd, 1);
   }
-  end(e);
+  unlock();
 }
 
 int ddg_fd(ddg_election* e) { return e->change_fd; }
@@ -959,15 +1370,21 @@ size_t ddg_goose(ddg_election* e, char* text, size_t size) {
   return (size_t)length;
 }
 
+void ddg_close(ddg_election* e) {
+  begin(e);
+  const int has_thread = !e->is_closed && !e->is_inherited;
+  e->is_closed = e->rules.must_notify = 1;
+  e->rules.wants = 0;
+  finish_turn(e);
+  end(e);
+  if (!has_thread) return;
+  pthread_join(e->thread, NULL);
+  unlist(e);
+}
+
 void ddg_leave(ddg_election* e) {
   if (e == NULL) return;
-  begin(e);
-  e->rules.wants = 0;
-  end_turn(&e->rules);
-  e->leaves = 1;
-  eventfd_write(e->thread_fd, 1);
-  end(e);
-  if (!e->is_inherited) pthread_join(e->thread, NULL);
+  ddg_close(e);
   release(e);
 }
 

@@ -5,6 +5,9 @@
  * whole process, so that its work cannot overlap with the next program's. See `stop_ms`,
  * `takeover_delay_ms` and `no_kill`.
  *
+ * If the process is killed, crashes or exits during a turn, its descendants are killed too, except
+ * those that it started before it joined, and those with a session of their own (setsid()).
+ *
  * Times are in milliseconds. All functions except ddg_leave() are thread-safe. Only ddg_wait() and
  * ddg_sleep() block: interrupt them with ddg_wake(), not with pthread_cancel(). The library has no
  * callbacks, and prints nothing unless `explain_kill` is set.
@@ -31,7 +34,7 @@ typedef struct ddg_options {
   int priority;
   /* How long the program gets to stop when the service moves. The default is 8000. */
   int stop_ms;
-  /* 1: the kernel does not kill this process when its time runs out. */
+  /* 1: the kernel kills neither this process when its time runs out, nor its descendants. */
   int no_kill;
   /* 1: this program starts no other processes, so a successor can start as soon as it has died. */
   int alone;
@@ -57,6 +60,11 @@ typedef struct ddg_options {
  * in the same thread for details. ENOMEM, EMFILE, EAGAIN: out of memory, file descriptors, timers
  * or threads. */
 ddg_election* ddg_join(const char* name, const ddg_options* options);
+
+/* If SIGTERM has its default action, makes the signal end this election's turn first, as a handover
+ * does. The process dies of the signal once it has no such turn, or when stop_ms has elapsed. PID 1
+ * exits with code 143 instead. A handler that the program installs later replaces all of this. */
+void ddg_defer_sigterm(ddg_election* election);
 
 /* Waits for the next turn: a period during which this program holds the service.
  *
@@ -122,8 +130,14 @@ void ddg_wake(ddg_election* election);
 size_t ddg_why(ddg_election* election, char* text, size_t size);
 size_t ddg_goose(ddg_election* election, char* text, size_t size);
 
-/* Gives up the service permanently and frees the election. All work must have stopped, and no other
- * call can be in progress. Does nothing for NULL. */
+/* Gives up the service permanently, and makes every ddg_wait() return 0. All work must have
+ * stopped. Other threads can keep using the election until ddg_leave(). */
+void ddg_close(ddg_election* election);
+
+/* Closes and frees the election. No other call can be in progress. Does nothing for NULL.
+ *
+ * exit() declines a turn that the program has not fetched, but _exit() does not. Call this function
+ * first, or the node can take the exit for a crash. */
 void ddg_leave(ddg_election* election);
 
 /* For tests with `where` set to "memory", in which this process's elections take turns holding the

@@ -1,7 +1,6 @@
 """An application that also starts on macOS and Windows, where the package is not installed."""
 
 import logging
-import signal
 import sys
 import threading
 
@@ -10,7 +9,6 @@ def send_mail(turn: "duckduckgoose.Turn") -> None:
     print("sending mail with token", turn.token, flush=True)
 
 
-signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 if sys.platform == "linux":
     import duckduckgoose
     duckduckgoose.lead("mail", send_mail, interval=30, takeover_delay=20)

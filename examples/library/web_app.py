@@ -2,9 +2,7 @@
 
 import http.server
 import os
-import signal
 import smtplib
-import sys
 
 import duckduckgoose
 
@@ -24,7 +22,6 @@ def send_mail(turn: duckduckgoose.Turn) -> None:
 
 
 server = http.server.ThreadingHTTPServer(("localhost", int(os.getenv("PORT", "8000"))), Hello)
-signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 mail = duckduckgoose.lead("mail", send_mail, interval=30, takeover_delay=20)
 try:
     server.serve_forever()

@@ -20,6 +20,7 @@ class Connection:
     def __init__(self, node, connection):
         self.node, self.connection = node, connection
         self.heard = []  # Every message received, parsed from JSON.
+        self.has_ended = False
 
     def say(self, **line):
         with contextlib.suppress(OSError):
@@ -29,6 +30,7 @@ class Connection:
         with contextlib.suppress(OSError):
             for text in self.connection.makefile():
                 self.node.hear(self, json.loads(text))
+        self.has_ended = True
 
     def close(self):
         with contextlib.suppress(OSError):

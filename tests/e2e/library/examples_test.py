@@ -84,7 +84,8 @@ class Examples(WorkersTest):
             self.assertEqual(program.wait(), 0, program.words())
 
     def test_portable_application_leads_on_linux(self):
-        self.assertEqual(self.check_turns(self.script("portable.py"), "sending mail"), 0)
+        self.assertEqual(self.check_turns(self.script("portable.py"), "sending mail"),
+                         -signal.SIGTERM)
 
     def test_portable_application_needs_the_package_only_on_linux(self):
         def start(platform):

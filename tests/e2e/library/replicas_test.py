@@ -98,7 +98,8 @@ class Replicas(WorkersTest):
         self.until_spares(c)
         for program in on_a:
             program.signal(signal.SIGTERM)
-        self.assertEqual([it.wait() for it in on_a], [0] * len(SERVICES))
+        self.assertEqual([it.wait() for it in on_a],
+                         [-signal.SIGTERM if it in WEB_PORTS else 0 for it in SERVICES])
         self.until_active(b)
 
         self.start_on(a)

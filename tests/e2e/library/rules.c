@@ -20,8 +20,8 @@ static int fake_timer_settime(timer_t timer, int flags, const struct itimerspec*
   return 0;
 }
 static int observed_poll(struct pollfd* ends, nfds_t count, int timeout_ms) {
-  // Only an election's thread polls two descriptors.
-  if (count == 2) __atomic_store_n(&pause_ms, timeout_ms, __ATOMIC_SEQ_CST);
+  // Only an election's thread polls three descriptors.
+  if (count == 3) __atomic_store_n(&pause_ms, timeout_ms, __ATOMIC_SEQ_CST);
   return poll(ends, count, timeout_ms);
 }
 #define poll observed_poll
