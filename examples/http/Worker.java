@@ -1,5 +1,5 @@
 // A web application that serves on every replica, and sends mail from one replica at a time.
-// Needs JDK 17 or later, and a sidecar: see docs/applications.md.
+// Needs Linux, JDK 17 or later, and a sidecar: see docs/applications.md.
 //
 //   java Worker.java
 
@@ -8,6 +8,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -36,6 +39,8 @@ public class Worker {
 
   static final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  static final int LOCK_PORT = 24001; // Any UDP port that no server on the machine uses.
+  static DatagramSocket lock;
   static long lastToken;
   static long readyAt;
   static long quietUntil = now();
@@ -49,14 +54,33 @@ public class Worker {
   }
 
   /**
+   * Returns whether this process can ask for holds. Every process beside the leader's sidecar would
+   * get the hold, such as the old and the new one in a reload, so only the one with the lock asks.
+   * The lock is a socket on a loopback address, so the kernel releases it when the process exits.
+   */
+  static synchronized boolean takeLock() throws IOException {
+    if (lock != null && !lock.isClosed()) return true;
+    int hash = STATUS_URL.hashCode();
+    byte[] address = {127, (byte) (hash >> 16), (byte) (hash >> 8), (byte) hash};
+    try {
+      lock = new DatagramSocket(LOCK_PORT, InetAddress.getByAddress(address));
+      lastToken = 0; // Another process might have been working with the same token.
+      return true;
+    } catch (BindException inUse) {
+      return false;
+    }
+  }
+
+  /**
    * Returns a permit with at least WORK_MS left, or nothing if this replica must not begin any
    * work. The factors 1.25 and 0.9 allow for clock drift: see docs/internals/safety.md.
    */
   static synchronized Optional<Permit> askToWork() {
     try {
+      if (!takeLock()) return Optional.empty();
       long askedAt = now(); // The hold counts from before the request.
-      var request = HttpRequest.newBuilder(URI.create(STATUS_URL + "?hold=" + HOLD_MS));
-      String status = send(request.build(), askedAt + HOLD_MS);
+      var url = URI.create(STATUS_URL + "?hold=" + HOLD_MS + "&work=" + WORK_MS);
+      String status = send(HttpRequest.newBuilder(url).build(), askedAt + HOLD_MS);
       long heldForMs = numberIn(status, "held_for_ms");
       if (heldForMs == 0) return Optional.empty(); // This replica is not the leader.
       long token = numberIn(status, "token");
@@ -90,6 +114,7 @@ public class Worker {
         warn(error);
       }
     } while (!stop.await(permit.isPresent() ? PERIOD_MS : POLL_MS, MILLISECONDS));
+    if (lock != null) lock.close();
   }
 
   /**

@@ -1,15 +1,18 @@
 // A web application that serves on every replica, and sends mail from one replica at a time.
-// Needs Go 1.19 or later, and a sidecar: see docs/applications.md.
+// Needs Linux, Go 1.19 or later, and a sidecar: see docs/applications.md.
 //
 //	go build worker.go && ./worker
 package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"os"
 	"os/signal"
@@ -37,12 +40,42 @@ var turn struct {
 	sync.Mutex
 	token   int64
 	readyAt time.Time
+	lock    net.PacketConn
+}
+
+// takeLock reports whether this process can ask for holds. Every process beside the leader's
+// sidecar would get the hold, such as the old and the new one in a reload, so only the one with the
+// lock asks. The lock is an abstract socket, so the kernel releases it when the process exits.
+func takeLock() bool {
+	turn.Lock()
+	defer turn.Unlock()
+	if turn.lock != nil {
+		return true
+	}
+	lock, err := net.ListenPacket("unixgram", fmt.Sprintf("@%x", sha256.Sum256([]byte(statusURL))))
+	if err != nil && !errors.Is(err, syscall.EADDRINUSE) {
+		warn(err)
+	}
+	turn.lock, turn.token = lock, 0 // Another process might have been working with the same token.
+	return err == nil
+}
+
+func releaseLock() {
+	turn.Lock()
+	defer turn.Unlock()
+	if turn.lock != nil {
+		turn.lock.Close()
+		turn.lock = nil
+	}
 }
 
 // askToWork returns a fencing token and a deadline that is at least workTime away. No other replica
 // works before the deadline. If ok is false, this replica must not begin any work. The factors 5/4
 // and 9/10 allow for clock drift: see docs/internals/safety.md.
 func askToWork() (token int64, deadline time.Time, ok bool) {
+	if !takeLock() {
+		return 0, time.Time{}, false
+	}
 	askedAt := time.Now() // The hold counts from before the request, on the monotonic clock.
 	token, heldFor, err := askForHold()
 	if err != nil {
@@ -68,6 +101,7 @@ func askToWork() (token int64, deadline time.Time, ok bool) {
 // whileLeader calls work periodically while this replica is the leader. Once stop is done, it
 // finishes the call in progress and returns.
 func whileLeader(stop context.Context, work func(context.Context, int64) error) {
+	defer releaseLock()
 	for stop.Err() == nil {
 		pause := period
 		if token, deadline, ok := askToWork(); ok && stop.Err() == nil {
@@ -90,7 +124,8 @@ func whileLeader(stop context.Context, work func(context.Context, int64) error) 
 // is the leader.
 func askForHold() (token int64, heldFor time.Duration, err error) {
 	client := http.Client{Timeout: hold}
-	body, err := bodyOf(client.Get(fmt.Sprintf("%s?hold=%d", statusURL, hold.Milliseconds())))
+	query := fmt.Sprintf("?hold=%d&work=%d", hold.Milliseconds(), workTime.Milliseconds())
+	body, err := bodyOf(client.Get(statusURL + query))
 	if err != nil {
 		return 0, 0, err
 	}

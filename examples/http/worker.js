@@ -1,10 +1,12 @@
 // A web application that serves on every replica, and sends mail from one replica at a time.
-// Needs Node.js 18 or later, and a sidecar: see docs/applications.md.
+// Needs Linux, Node.js 18 or later, and a sidecar: see docs/applications.md.
 //
 //   node worker.js
 "use strict";
 
+const { createHash } = require("node:crypto");
 const http = require("node:http");
+const net = require("node:net");
 const { setTimeout: sleep } = require("node:timers/promises");
 
 const env = process.env;
@@ -17,15 +19,33 @@ const PERIOD_MS = Number(env.PERIOD_MS ?? 1000); // The pause between two pieces
 const POLL_MS = Math.min(PERIOD_MS, 1000);
 const DRAIN_MS = 5000;
 
+// Every process beside the leader's sidecar would get the hold, such as each worker of a cluster,
+// or the old and the new process in a reload. Only the one that has this lock asks. The lock is an
+// abstract socket, so the kernel releases it when the process exits.
+let lock;
+function takeLock() {
+  const path = `\0${createHash("sha256").update(STATUS_URL).digest("hex")}`;
+  return new Promise((resolve, reject) => {
+    const server = net.createServer((connection) => connection.destroy()).unref();
+    server.on("error", (error) => (error.code === "EADDRINUSE" ? resolve(false) : reject(error)));
+    server.listen({ path, exclusive: true }, () => {
+      lock = server;
+      lastToken = undefined; // Another process might have been working with the same token.
+      resolve(true);
+    });
+  });
+}
+
 // askToWork() returns a fencing token and a deadline that is at least WORK_MS away, or null if this
 // replica must not begin any work. No other replica works until performance.now() reaches the
 // deadline. The factors 1.25 and 0.9 allow for clock drift: see docs/internals/safety.md.
 let lastToken, readyAt;
 async function askToWork() {
   try {
+    if (!lock?.listening && !(await takeLock())) return null;
     const askedAt = performance.now(); // The hold counts from before the request.
     const signal = AbortSignal.timeout(HOLD_MS);
-    const response = await fetch(`${STATUS_URL}?hold=${HOLD_MS}`, { signal });
+    const response = await fetch(`${STATUS_URL}?hold=${HOLD_MS}&work=${WORK_MS}`, { signal });
     if (!response.ok) throw new Error(await response.text());
     const { token, held_for_ms } = await response.json();
     if (!held_for_ms) return null; // This replica is not the leader.
@@ -57,6 +77,7 @@ async function whileLeader(work, stop) {
     }
     await sleep(permit ? PERIOD_MS : POLL_MS, null, { signal: stop }).catch(() => {});
   }
+  lock?.close();
 }
 
 // One piece of work, which must end by the deadline. The signal cannot fire during synchronous

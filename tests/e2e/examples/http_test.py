@@ -172,8 +172,8 @@ class Loop:
         self.responses, self.asked = queue.SimpleQueue(), []
         for it in responses:
             self.responses.put(it)
-        sidecar = self.enterContext(Server(self.respond))
-        return self.start_example(self.node(Worker), sidecar.url, **variables)
+        self.sidecar = self.enterContext(Server(self.respond))
+        return self.start_example(self.node(Worker), self.sidecar.url, **variables)
 
     def respond(self, request):
         self.asked.append(request.path)
@@ -207,7 +207,7 @@ class Loop:
                                    self.hold(1, 2000, delay_s=1.81),
                                    *self.new_turn(token), self.hold(token), HOLD_MS=50_000)
         self.assertEqual(tokens, [token])
-        self.assertEqual(set(self.asked), {"/?hold=50000"})
+        self.assertEqual(set(self.asked), {f"/?hold=50000&work={self.work_ms}"})
 
     def test_waits_from_the_arrival_of_the_first_hold(self):
         sent_at = []
@@ -255,6 +255,28 @@ class Loop:
         self.assertEqual(probe(replica, "/")[0], 200)
         self.assertEqual(replica.wait(), self.code_after_sigterm)
         self.assertEqual(len(self.asked), 2)
+
+    def test_only_one_process_for_each_url_asks_until_its_loop_ends_or_it_dies(self):
+        def start(work_ms, path=""):
+            return self.start_example(self.node(Worker), self.sidecar.url + path, WORK_MS=work_ms)
+
+        def askers():
+            return {int(it.rpartition("=")[2]) for it in self.asked[:]}
+
+        first = self.start(WORK_MS=1)
+        until("the first process asks", askers)
+        second = start(2)
+        start(3, "other")
+        until("the process with another URL asks", lambda: 3 in askers())
+        self.until_asked(len(self.asked) + 50)
+        self.assertEqual(askers(), {1, 3})
+        first.signal(signal.SIGTERM)
+        until_probe(first, "/healthz", 503)
+        first.signal(signal.SIGSTOP)
+        until("the second process asks while the first is still draining", lambda: 2 in askers())
+        start(4)
+        second.kill()
+        until("the next process asks", lambda: 4 in askers())
 
     def terminate_during_a_call(self, *responses, signals=(signal.SIGTERM,)):
         """Checks that the replica stays healthy while it works, and waits until it drains."""
