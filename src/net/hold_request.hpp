@@ -17,17 +17,17 @@
 /// can be no other goose (docs/api.md).
 namespace duckduckgoose::net {
 
-/// Parses the `hold` query parameter of a GET, in milliseconds. None: it is absent, or the method
-/// is HEAD or OPTIONS. Those methods must have no side effects, and are allowed without the secret.
-/// The error is a sentence for the client.
+/// Parses the query parameter `key` of a request for a hold, in milliseconds. None: it is absent,
+/// or the method is HEAD or OPTIONS. Those methods must have no side effects, and are allowed
+/// without the secret. The error is a sentence for the client.
 [[nodiscard]] inline std::expected<std::optional<std::uint64_t>, std::string> hold_in(
-    const Request& request) {
-  const auto hold = query_value(request.target, "hold");
+    const Request& request, std::string_view key = "hold") {
+  const auto hold = query_value(request.target, key);
   if (!hold || request.method != Method::get) return std::nullopt;
   std::uint64_t wanted_ms = 0;
   const auto [end, error] = std::from_chars(hold->begin(), hold->end(), wanted_ms);
   if (error == std::errc{} && end == hold->end()) return wanted_ms;
-  return std::unexpected{"Invalid hold \"" + std::string{*hold} +
+  return std::unexpected{"Invalid " + std::string{key} + " \"" + std::string{*hold} +
                          "\": expected a whole number of milliseconds."};
 }
 

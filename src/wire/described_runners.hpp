@@ -9,7 +9,7 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, fingerprints, cordoned, unready, stranded,
                        unhealthy_token, abandoned_token, stop_failed, delay, units, gave_up,
-                       vip_unusable, command_alive))
+                       vip_unusable, command_alive, work_ms))
 
 namespace json {
 
@@ -35,6 +35,8 @@ template <>
 inline constexpr bool omit_if_default<&RunnerStatus::vip_unusable> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::command_alive> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerStatus::work_ms> = true;
 
 }  // namespace json
 

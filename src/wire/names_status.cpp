@@ -20,7 +20,7 @@ BOOST_DESCRIBE_STRUCT(ServiceStatus, (),
                       (name, holder, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
                        delay_ms, stopping, disabled, link_down, units, vip_unusable, command_alive,
-                       delay_is_default, vip_owner))
+                       delay_is_default, vip_owner, work_ms))
 BOOST_DESCRIBE_STRUCT(NamesPage, (), (names, next))
 BOOST_DESCRIBE_STRUCT(NameStatus, (),
                       (mode, name, id, cluster, cluster_id, address, token, lease_ms, goose, cause,
@@ -46,6 +46,8 @@ template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::delay_is_default> = true;
 template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::vip_owner> = true;
+template <>
+inline constexpr bool json::omit_if_default<&ServiceStatus::work_ms> = true;
 template <>
 inline constexpr bool json::omit_if_default<&ServiceStatus::vips> = true;
 template <>

@@ -112,7 +112,8 @@ struct ServiceStatus {
   std::string vip_unusable{};        ///< The holder's names::Report::vip_unusable.
   bool command_alive = false;        ///< The holder's names::Report::command_alive.
   bool delay_is_default = false;     ///< `delay_ms` comes from a unit's TimeoutStopSec=.
-  std::string vip_owner{};  ///< The other service that owns one of this service's virtual IPs.
+  std::string vip_owner{};    ///< The other service that owns one of this service's virtual IPs.
+  std::uint64_t work_ms = 0;  ///< The largest RunnerStatus::work_ms of any machine.
   bool operator==(const ServiceStatus&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;

@@ -120,6 +120,27 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
       was_disabled ? "is disabled, but might still be running" : "might not be disabled", trouble);
 }
 
+/// Waits for a call that an HTTP application might have begun under its last hold. The extra
+/// quarter allows for clock drift, as it does for a new leader (docs/internals/safety.md).
+Expected<void> await_last_call(const Values& values, const Switch& it, Clock::time_point end,
+                               std::uint64_t work_ms) {
+  if (work_ms == 0) return {};
+  const std::chrono::milliseconds work{std::min(work_ms, wire::RunnerStatus::work_ms_max)};
+  const Clock::time_point finished = Clock::now() + work * 5 / 4;
+  if (values.has_flag(Opt::timeout) && finished > end) {
+    return refuse(exit_code::try_again,
+                  "{0} is disabled, but its last call might continue for {1}, which exceeds "
+                  "--timeout; run `duckduckgoose disable {0}` without that option to wait for it",
+                  it.name, time_until(finished));
+  }
+  if (!values.has_flag(Opt::quiet) && !values.has_flag(Opt::json))
+    print_line("Waiting " + time_until(finished) + " for the last call of " + it.name + " to end.");
+  std::this_thread::sleep_until(finished);
+  if (const auto service = look_up(it); service && !service->disabled)
+    return refuse(exit_code::no, "{} was enabled again before it had stopped", it.name);
+  return {};
+}
+
 /// A sentence, with a leading space, that says where the service was running. Empty: the machine is
 /// unknown, because a new goose might not know where the service ran under its predecessor.
 std::string where_it_ran(const std::optional<wire::ServiceStatus>& before,
@@ -168,6 +189,10 @@ Expected<int> run_disable(const ParsedCommand& call) {
     add_suspects(after, suspects);
     const auto clean = check_stops(call.values, it->name, suspects);
     if (!clean) return std::unexpected(clean.error());
+    const std::uint64_t work_ms =
+        std::max(before ? before->work_ms : 0, after ? after->work_ms : 0);
+    const auto finished = await_last_call(call.values, *it, end, work_ms);
+    if (!finished) return std::unexpected(finished.error());
     response->body = wire::to_json(wire::ChangeResponse{
         .detail = it->name + " is disabled and has stopped." + where_it_ran(before, after)});
   }

@@ -120,6 +120,7 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
                       .command_alive = report.command_alive},
                      runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
+  if (work_ms_.contains(name)) runner.status.work_ms = work_ms_.at(name);
   if (report.state == waiting && context_.directory.is_cordoned()) {
     runner.status.state = aside;
     runner.status.why = "its node is cordoned";
@@ -150,6 +151,11 @@ std::optional<Instant> LocalServices::hold(const std::string& name, Duration wan
   const auto until = agent_.hold(net::Loop::now(), name, wanted);
   update_();
   return until;
+}
+
+void LocalServices::record_work_time(const std::string& name, std::uint64_t ms) {
+  ms = std::min(ms, wire::RunnerStatus::work_ms_max);
+  if (is_attached(name) && std::exchange(work_ms_[name], ms) != ms) sync_.on_change();
 }
 
 /// The job shares this machine's clock, so the hold needs no margin for drift.
@@ -268,6 +274,7 @@ void LocalServices::on_delay_list(Term term, const names::DelayList& list) {
 
 void LocalServices::log_changes() {
   std::erase_if(jobs_, [this](const std::string& it) { return !agent_.entries().contains(it); });
+  std::erase_if(work_ms_, [this](const auto& it) { return !agent_.entries().contains(it.first); });
   name_log_.update(agent_, jobs_, engine_.config().promise, net::Loop::now());
 }
 

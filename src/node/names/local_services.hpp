@@ -69,6 +69,8 @@ class LocalServices {
   /// Grants a hold on a name: until the returned time, this machine keeps it and no other machine
   /// can acquire it. None: this machine does not hold the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
+  /// See wire::RunnerStatus::work_ms. Does nothing unless the name has a local runner.
+  void record_work_time(const std::string& name, std::uint64_t ms);
   void refresh_units() { units_.refresh(); }
   void on_joined();
   /// See PeersOwner::on_peer_hosts().
@@ -123,7 +125,8 @@ class LocalServices {
   NameLog name_log_{context_.log};
   LapseLog lapses_{context_.history, engine_};
   MemberAddresses member_addresses_;
-  std::set<std::string> jobs_;  ///< The agent's names that belong to jobs.
+  std::set<std::string> jobs_;                    ///< The agent's names that belong to jobs.
+  std::map<std::string, std::uint64_t> work_ms_;  ///< See record_work_time().
   bool is_active_ = !delay_file_.loaded().empty();
   net::Timer update_timer_;  ///< Calls `update_` for update_soon().
 };

@@ -1,6 +1,7 @@
 """`disable` stops a service on all machines, and it stays stopped until `enable`."""
 
 import json
+import time
 import urllib.error
 import urllib.request
 
@@ -39,6 +40,27 @@ class DisableTest(ServiceTest):
 
 
 class Disable(DisableTest):
+    def test_waits_for_the_last_call_of_an_http_application(self):
+        def send(node, work_ms):
+            self.ask(node, f"/names/{self.name}/status?hold=1&work={work_ms}")
+
+        self.start_service()
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            send(self.b, "5s")
+        self.assertIn('Invalid work "5s"', json.load(refusal.exception)["detail"])
+        send(self.b, 1000)
+        send(self.c, 3_600_000)
+        harness.until("the goose has the longest piece of work",
+                      lambda: self.entry().get("work_ms") == 3_600_000)
+        self.assert_refused(self.a.command("disable", self.name, "--timeout", "10m", "--quiet"),
+                            harness.TRY_AGAIN, "its last call might continue for 1h")
+        self.assertTrue(self.entry()["disabled"]["stopped"])
+        send(self.c, 500)
+        harness.until("the goose has the new value", lambda: self.entry().get("work_ms") == 1000)
+        began = time.monotonic()
+        self.assertIn("for the last call", self.succeeds(self.a, "disable", self.name))
+        self.assertGreaterEqual(time.monotonic() - began, 1.25)
+
     def test_stops_the_service_and_shows_the_reason_until_it_is_enabled(self):
         runners = self.start_service()
         pids = self.started()
