@@ -62,8 +62,8 @@ case $code:$etag in
   if [ "$code" = 412 ] || [ "$code" = 400 ]; then
     get
     [ "$etag" = "$tag" ] || exit 0
-    tag=${tag#\"}
-    put_if "If-Match: ${tag%\"}"
+    tag=${tag#\"} && tag=${tag%\"}
+    put_if "If-Match: $tag"
   fi
   ;;
 esac

@@ -113,6 +113,8 @@ class S3Script(unittest.TestCase):
             def status_of_put(condition, quoted=quoted, unquoted=unquoted):
                 statuses = {"checks": 200 if condition.strip('"') == self.bucket.etag() else 412,
                             "ignores": 200, "rejects": 400}
+                if condition.count('"') == 1:
+                    return 400
                 return statuses[quoted if condition.startswith('"') else unquoted]
             self.bucket.status_of_put = status_of_put
             with self.subTest(quoted=quoted, unquoted=unquoted):
