@@ -55,4 +55,11 @@ std::string without_password(std::string_view text) {
   return std::string{text.substr(0, start)} + (start < text.size() ? "..." : "");
 }
 
+std::string message_without_password(std::string_view message) {
+  const std::size_t mark = std::min(message.find("://"), message.find('@'));
+  const std::size_t word = message.rfind(' ', mark) + 1;  // npos + 1 is 0
+  const std::size_t start = start_after_key(message) <= word ? 0 : word;
+  return std::string{message.substr(0, start)} + without_password(message.substr(start));
+}
+
 }  // namespace duckduckgoose

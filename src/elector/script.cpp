@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/password.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 
@@ -102,7 +103,7 @@ bool Script::check_report(std::string_view call, const os::ProgramReport* report
     why = os::describe_exit(std::stoi(report->exit_code));
   }
   if (report != nullptr && !report->error.empty()) {
-    why += ": " + report->error;
+    why += ": " + message_without_password(report->error);
   } else if (report != nullptr && report->exit_code == "late") {
     why +=
         "; either the store is slow, or the script is using the wrong address, port or certificate";

@@ -130,6 +130,21 @@ TEST_F(Scripts, report_their_exit_code_and_stderr_if_they_fail) {
   EXPECT_EQ(said_.size(), 2U);
 }
 
+TEST_F(Scripts, have_their_errors_cut_off_at_a_password_but_not_at_an_ordinary_colon) {
+  start(R"(cat $F/error >&2; exit 1)");
+  for (const auto& [error, shown] : std::vector<std::pair<std::string, std::string>>{
+           {"psql: invalid URI postgres://app:my secret@db", "psql: invalid URI postgres://..."},
+           {"error: cannot use app:secret@tcp(db)", "error: cannot use app:..."},
+           {"error: password = my secret@1", "error: password =..."},
+           {"error: no route to https://db/lease", "error: no route to https://db/lease"},
+           {"psql: error: no user app@corp", "psql: error: no user app@corp"}}) {
+    std::ofstream{directory_ + "/error"} << error;
+    EXPECT_FALSE(read());
+    EXPECT_EQ(said_.back(),
+              "the elector script failed to read the lease record: exit code 1: " + shown);
+  }
+}
+
 TEST_F(Scripts, report_an_error_if_they_cannot_be_run) {
   start("");
   std::filesystem::remove(directory_ + "/script");
