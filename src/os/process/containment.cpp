@@ -76,8 +76,13 @@ bool may_belong_to_run(pid_t process, std::uint64_t began) {
 bool is_unreadable(pid_t process) { return !find_process(process) && ::kill(process, 0) == 0; }
 
 bool belongs_to_run(pid_t process, const std::string& run_id) {
-  if (file_lock_limit(process) == number_of(run_id)) return true;
-  return has_in_environment(process, std::string{mark_name} + "=" + run_id);
+  return RunMarks{process}.has(run_id);
+}
+
+bool RunMarks::has(const std::string& run_id) {
+  if (lock_limit_ == number_of(run_id)) return true;
+  if (!environment_) environment_ = environment_of(process_);
+  return has_entry(*environment_, std::string{mark_name} + "=" + run_id);
 }
 
 Containment::Containment(ContainLevel level, std::string run_id)

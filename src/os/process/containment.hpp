@@ -52,6 +52,18 @@ enum class ContainLevel {
 /// that changes both, as `su` does, is not recognised.
 [[nodiscard]] bool belongs_to_run(pid_t process, const std::string& run_id);
 
+/// Like belongs_to_run(), but reads the process only once for any number of runs.
+class RunMarks {
+ public:
+  explicit RunMarks(pid_t process) : process_{process}, lock_limit_{file_lock_limit(process)} {}
+  [[nodiscard]] bool has(const std::string& run_id);
+
+ private:
+  pid_t process_;
+  std::optional<std::uint64_t> lock_limit_;
+  std::optional<std::string> environment_;  ///< Read only if needed, because that can block.
+};
+
 /// Starts programs in such a way that they and all their descendants can be found and killed. The
 /// process that calls choose() and starts the programs is called the chooser; it is usually the
 /// keeper. If the chooser dies or hangs, its child (the node) can kill the programs instead.

@@ -12,7 +12,7 @@
 #include <thread>
 #include <utility>
 
-#include "os/process/process_tree.hpp"
+#include "os/process/run_sweep.hpp"
 #include "os/thread.hpp"
 
 namespace duckduckgoose::os {
@@ -74,14 +74,6 @@ void await_keeper(const RunMarker& marker, Duration timeout) {
     const auto now = parse_stat(read_pseudo_file(proc_path(marker.keeper.id, "stat")));
     if (!now || now->state == 'T') return;
   }
-}
-
-/// Our cgroup names end with the run id. This finds processes that have lost the run id from both
-/// their environment and RLIMIT_LOCKS, as happens under `su`.
-bool is_in_group_of(pid_t process, const std::string& run_id) {
-  if (!read_pseudo_file(proc_path(process, "cgroup")).contains("-" + run_id)) return false;
-  const auto now = find_process(process);  // a zombie stays in its group
-  return now && !now->has_ended;
 }
 
 /// True if the user who sent the marker would be allowed to kill this process directly.
@@ -157,17 +149,16 @@ struct OrphanReaper::Progress {
     const auto keeper = parse_stat(read_pseudo_file(proc_path(marker.keeper.id, "stat")));
     if (keeper && keeper->state != 'T' && lives(marker.keeper)) return;
     const auto group = Cgroup::for_run(marker.cgroup, marker.run_id);
-    empty_steps = kill_all(marker, self_and_ancestors(), group) ? 0 : empty_steps + 1;
+    empty_steps = kill_all(marker, group) ? 0 : empty_steps + 1;
     is_done = empty_steps >= empty_sweeps_needed;
   }
 
   void run(const RunMarker& marker, Duration keeper_timeout) {
     await_keeper(marker, keeper_timeout);
-    const std::vector<pid_t> spared = self_and_ancestors();
     const auto group = Cgroup::for_run(marker.cgroup, marker.run_id);
     auto backoff = backoff_min;
     for (int empty_sweeps = 0; empty_sweeps < empty_sweeps_needed;) {
-      const bool found = kill_all(marker, spared, group);
+      const bool found = kill_all(marker, group);
       empty_sweeps = found ? 0 : empty_sweeps + 1;
       std::this_thread::sleep_for(backoff);
       backoff = found ? std::min(2 * backoff, backoff_max) : backoff_min;
@@ -178,27 +169,17 @@ struct OrphanReaper::Progress {
   }
 
   /// Makes one sweep and kills every process of the run that it finds. False: it found none.
-  bool kill_all(const RunMarker& marker, const std::vector<pid_t>& spared,
-                const std::optional<Cgroup>& group) {
+  bool kill_all(const RunMarker& marker, const std::optional<Cgroup>& group) {
     const bool is_in_group = group && !group->is_empty();
     if (is_in_group) {
       for (const pid_t id : group->processes()) record_killed(id);
       group->kill();
     }
-    bool found = is_in_group;
-    const auto seen = try_all_processes();
-    if (!seen) return true;  // unknown, so assume that some are left
-    for (const pid_t id : *seen) {
-      if (std::ranges::find(spared, id) != spared.end()) continue;
-      const Descriptor held = open_process(id);
-      found = found || is_unreadable(id);
-      if (!held.is_open() || !may_belong_to_run(id, marker.keeper.start_ticks)) continue;
-      if (!belongs_to_run(id, marker.run_id) && !is_in_group_of(id, marker.run_id)) continue;
-      found = true;
+    const auto kill = [&](pid_t id, const Descriptor& held) {
       record_killed(id);
       if (may_be_killed(id, marker)) kill_process(held);
-    }
-    return found;
+    };
+    return sweep_for_run(marker.run_id, marker.keeper.start_ticks, kill) || is_in_group;
   }
 
   /// The list is capped, because a process that we cannot kill might keep forking for days, and the

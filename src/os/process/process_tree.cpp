@@ -86,7 +86,7 @@ std::vector<pid_t> self_and_ancestors() {
 
 bool has_inherited(const std::string& entry) {
   return std::ranges::any_of(self_and_ancestors(),
-                             [&entry](pid_t it) { return has_in_environment(it, entry); });
+                             [&entry](pid_t it) { return has_entry(environment_of(it), entry); });
 }
 
 void ProcessSet::add_trees(std::vector<pid_t> roots, bool searches_threads) {

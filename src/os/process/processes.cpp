@@ -184,7 +184,7 @@ std::optional<std::vector<pid_t>> try_children_of(pid_t parent) {
 }
 
 /// Once the main thread has exited, the environment is visible only through the other threads.
-bool has_in_environment(pid_t process, std::string_view entry) {
+std::string environment_of(pid_t process) {
   std::string variables = read_pseudo_file(proc_path(process, "environ"));
   if (variables.empty()) {
     for (const pid_t thread : threads_of(process)) {
@@ -192,10 +192,13 @@ bool has_in_environment(pid_t process, std::string_view entry) {
           read_pseudo_file(proc_path(process, "task/" + std::to_string(thread) + "/environ"));
     }
   }
-  variables.insert(variables.begin(), '\0');
+  return '\0' + variables;
+}
+
+bool has_entry(std::string_view environment, std::string_view entry) {
   std::string wanted{'\0'};
   wanted.append(entry).push_back('\0');
-  return variables.find(wanted) != std::string::npos;
+  return environment.contains(wanted);
 }
 
 std::optional<std::uint64_t> file_lock_limit(pid_t process) {

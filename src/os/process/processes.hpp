@@ -74,9 +74,11 @@ struct Stat {
 /// its PID might have been reused.
 [[nodiscard]] bool still_exists(const Process& process);
 
-/// True if `process` was started with `entry` ("NAME=value") in its environment. False if we lack
-/// permission to read the environment.
-[[nodiscard]] bool has_in_environment(pid_t process, std::string_view entry);
+/// The environment that `process` was started with, with a NUL before and after each entry. It has
+/// no entries if we lack permission to read it.
+[[nodiscard]] std::string environment_of(pid_t process);
+/// True if a result of environment_of() contains `entry` ("NAME=value").
+[[nodiscard]] bool has_entry(std::string_view environment, std::string_view entry);
 
 /// A live process's soft RLIMIT_LOCKS. None: unlimited.
 [[nodiscard]] std::optional<std::uint64_t> file_lock_limit(pid_t process);

@@ -89,6 +89,16 @@ class Turns(WorkersTest):
         second.until_line("begin")
         self.assert_says(self.machines[1], "mail is no longer on this machine: it has stopped")
 
+    @unittest.skipIf(os.geteuid(), "needs root")
+    def test_alone_option_works_if_the_node_cannot_see_the_program_in_proc(self):
+        node = self.machines[1]
+        node.stop()
+        node.wrapper = ("unshare", "--mount", "sh", "-ec", """
+            mount -t proc -o hidepid=ptraceable proc /proc
+            exec setpriv --bounding-set=-sys_ptrace "$@" """, "sh")
+        node.start()
+        self.test_turn_ends_immediately_when_a_program_with_the_alone_option_dies()
+
     def test_failover_waits_for_lease_expiry_if_the_dead_program_might_have_children(self):
         first, second = self.two()
         first.kill()

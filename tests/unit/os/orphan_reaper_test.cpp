@@ -9,6 +9,8 @@
 #include <array>
 #include <chrono>
 #include <csignal>
+#include <deque>
+#include <fstream>
 #include <optional>
 #include <string>
 #include <thread>
@@ -72,6 +74,42 @@ void may_not_kill_others() {
   EXPECT_EQ(syscall(SYS_capget, &header, rights.data()), 0);
   rights[0].effective &= ~(1U << CAP_KILL);
   EXPECT_EQ(syscall(SYS_capset, &header, rights.data()), 0);
+}
+
+/// How many read() calls this process has made.
+long reads() {
+  std::ifstream counters{"/proc/self/io"};
+  long count = 0;
+  for (std::string key; key != "syscr:" && counters >> key >> count;) {
+  }
+  return count;
+}
+
+TEST(EarlierRun, reapers_share_their_sweeps_but_kill_only_their_own_processes) {
+  constexpr std::size_t count = 100;
+  std::vector<pid_t> bystanders;
+  std::vector<pid_t> leftovers;
+  std::vector<RunMarker> notes;
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string id = own_run_id() + "-" + std::to_string(i);
+    bystanders.push_back(left_behind(id + "-other"));
+    leftovers.push_back(left_behind(id));
+    notes.push_back(note_of(id));
+  }
+  const long before = reads();
+  EXPECT_TRUE(killed_by(OrphanReaper{note_of(own_run_id())}).empty());
+  const long alone = reads() - before;
+  std::deque<OrphanReaper> reapers;
+  for (const RunMarker& it : notes) reapers.emplace_back(it);
+  for (std::size_t i = 0; i < count; ++i) {
+    EXPECT_EQ(killed_by(reapers[i]), std::vector{"sleep (" + std::to_string(leftovers[i]) + ")"});
+    EXPECT_EQ(signal_that_ended(leftovers[i]), SIGKILL);
+  }
+  EXPECT_LT(reads() - before, alone * long{count} / 2);
+  for (const pid_t it : bystanders) {
+    kill(it, SIGTERM);
+    EXPECT_EQ(signal_that_ended(it), SIGTERM);
+  }
 }
 
 TEST(EarlierRun, leftover_processes_are_killed_without_affecting_other_runs) {
