@@ -1,18 +1,44 @@
 #include "runner/library_server.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+#include <filesystem>
 #include <utility>
 
 #include "datadir/fresh.hpp"
 #include "datadir/version.hpp"
+#include "os/apps_group.hpp"
 #include "wire/duration.hpp"
 #include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::runner {
+namespace {
+
+/// False if the permissions of a directory above `socket` already restrict who can connect.
+bool can_all_users_reach(const std::filesystem::path& socket) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  for (fs::path path = fs::canonical(socket, error); path.has_relative_path();) {
+    path = path.parent_path();
+    if ((fs::status(path, error).permissions() & fs::perms::others_exec) == fs::perms::none)
+      return false;
+  }
+  return true;
+}
+
+/// Without the group, as in a container, there would be no way to admit another user.
+bool is_admitted(const net::LocalConnection& peer, const std::string& socket) {
+  constexpr std::uint32_t root = 0;
+  if (peer.peer_uid() == root || peer.peer_uid() == geteuid()) return true;
+  const auto group = os::apps_group_id();
+  return !group || peer.peer_has_group(*group) || !can_all_users_reach(socket);
+}
+
+}  // namespace
 
 LibraryServer::LibraryServer(net::Loop& loop, Log& log, const Settings& settings,
                              RunnerLeaseSource& lease_source, elector::LeaseElector& elector,
@@ -63,7 +89,7 @@ void LibraryServer::on_line(Client& client, std::string_view text) {
 /// An older connection of the same program might still deliver a stale `waits`, which would close a
 /// grant that was made on the new connection.
 void LibraryServer::greet(Client& client, const names::RunnerHello& hello) {
-  const auto refusal = why_refuse(hello);
+  const auto refusal = why_refuse(*client.connection, hello);
   send_hello(*client.connection, refusal);
   if (refusal) return drop(client);
   clients_.remove_if([&hello](const Client& it) { return it.hello && it.hello->run == hello.run; });
@@ -71,7 +97,10 @@ void LibraryServer::greet(Client& client, const names::RunnerHello& hello) {
   client.hello_timer.cancel();
 }
 
-std::optional<std::string> LibraryServer::why_refuse(const names::RunnerHello& hello) const {
+std::optional<std::string> LibraryServer::why_refuse(const net::LocalConnection& peer,
+                                                     const names::RunnerHello& hello) const {
+  if (!is_admitted(peer, settings_.external_store->library_socket))
+    return std::string{os::not_in_apps_group}.append(os::dropped_group_advice);
   if (!hello.is_library())
     return "this socket belongs to a sidecar, which serves only programs that use the library";
   if (hello.name != settings_.name) {

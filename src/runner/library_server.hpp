@@ -55,7 +55,8 @@ class LibraryServer {
   void accept(std::unique_ptr<net::LocalConnection> connection);
   void on_line(Client& client, std::string_view text);
   void greet(Client& client, const names::RunnerHello& hello);
-  [[nodiscard]] std::optional<std::string> why_refuse(const names::RunnerHello& hello) const;
+  [[nodiscard]] std::optional<std::string> why_refuse(const net::LocalConnection& peer,
+                                                      const names::RunnerHello& hello) const;
   void send_hello(net::LocalConnection& connection, const std::optional<std::string>& refusal);
   void respond(Client& client, const names::RunnerRequest& request);
   void set_problem(Client& client, const names::Problem& problem);

@@ -5,22 +5,12 @@
 #include <cerrno>
 #include <cstdint>
 #include <fstream>
-#include <sstream>
 #include <system_error>
+
+#include "os/apps_group.hpp"
 
 namespace duckduckgoose::node {
 namespace {
-
-/// The ID of duckduckgoose-apps. getgrnam() could block the loop on a directory server.
-std::optional<std::uint32_t> apps_group_id() {
-  std::ifstream groups{"/etc/group"};
-  for (std::string line; std::getline(groups, line);) {
-    if (!line.starts_with("duckduckgoose-apps:")) continue;
-    std::istringstream rest{line.substr(line.find(':', line.find(':') + 1) + 1)};
-    if (std::uint32_t id = 0; rest >> id) return id;
-  }
-  return std::nullopt;
-}
 
 /// True if this process's user namespace has no ID for the group, as with PrivateUsers=yes.
 bool is_unmapped(std::uint32_t group) {
@@ -39,21 +29,15 @@ bool is_application(const names::RunnerHello& hello) {
 
 std::optional<std::string> why_group_refuses(const net::LocalConnection& socket,
                                              const std::string& service_file) {
-  const auto group = apps_group_id();
+  const auto group = os::apps_group_id();
   if (!group || !socket.peer_has_group(*group)) {
-    std::string why =
-        "this user is not allowed to use the library; add SupplementaryGroups=duckduckgoose-apps "
-        "to the [Service] section of the program's systemd unit";
+    const std::string why{os::not_in_apps_group};
     if (!group) {
       return why +
              ", and create that group with `groupadd --system duckduckgoose-apps`; in a container, "
              "run the program as the node's user instead";
     }
-    if (!is_unmapped(*group)) {
-      return why +
-             "; if the program changes its own user, as uWSGI and gunicorn can, also run `usermod "
-             "--append --groups duckduckgoose-apps USER`, and give gunicorn --initgroups";
-    }
+    if (!is_unmapped(*group)) return why + std::string{os::dropped_group_advice};
     return why +
            "; the node's sandbox also hides that group, so enable and restart the node's unit, or "
            "set PrivateUsers=no in it if you have customised it";

@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import subprocess
 
-from tests.support import ROOT, fake_runner, harness, sandbox, secret_fixture
+from tests.support import ROOT, fake_runner, fake_store, harness, sandbox, secret_fixture
 from tests.support.runner_fixture import Runner
 
 NAMES = pathlib.Path("/etc/duckduckgoose/names.d")
@@ -27,16 +27,6 @@ class GroupTest(secret_fixture.SecretTest):
         shutil.rmtree(NAMES)
         NAMES.mkdir()
 
-
-class Members(GroupTest):
-    def start(self, group, private_users=True):
-        """Like PrivateUsers=yes, `private_users` hides every group except the node's own."""
-        self.local = self.node()
-        self.local.wrapper = ("setpriv", f"--regid={group}", "--clear-groups",
-                              *(("unshare", "--map-current-user") if private_users else ()))
-        self.local.start(DUCK_SECRET_FILE=self.secret)
-        self.assert_says(self.local, "event=goose")
-
     def refusal(self, *groups, primary=USER, **hello):
         """Returns the node's reason for refusing the library, or "" if it accepts."""
         before = os.getgroups()
@@ -48,6 +38,43 @@ class Members(GroupTest):
             os.setegid(0)
             os.setgroups(before)
         return response.get("refused", "")
+
+
+class Sidecar(GroupTest):
+    def setUp(self):
+        super().setUp()
+        self.local = self.node(Runner)
+        self.local.data.mkdir()
+        for it in self.local.data, pathlib.Path(self.folder):
+            it.chmod(0o755)
+        socket = self.local.data / "runners.sock"
+        self.local.start_as([harness.PROGRAM, "run", "--name", "mail", "--library-socket", socket,
+                             "--elector", fake_store.in_a_file(self.folder)])
+        harness.until("the sidecar is listening", socket.exists)
+
+    def test_admits_only_root_and_members(self):
+        self.assertIn(ADVICE, self.refusal(OTHER))
+        self.assertEqual(self.refusal(APPS), "")
+        self.assertNotIn("refused", fake_runner.hello(self.local, 0, version="library"))
+
+    def test_admits_anyone_if_there_is_no_group(self):
+        define_group(None)
+        self.assertEqual(self.refusal(), "")
+
+    def test_admits_anyone_who_can_enter_a_restricted_directory(self):
+        os.chown(self.folder, 0, OTHER)
+        os.chmod(self.folder, 0o750)
+        self.assertEqual(self.refusal(OTHER), "")
+
+
+class Members(GroupTest):
+    def start(self, group, private_users=True):
+        """Like PrivateUsers=yes, `private_users` hides every group except the node's own."""
+        self.local = self.node()
+        self.local.wrapper = ("setpriv", f"--regid={group}", "--clear-groups",
+                              *(("unshare", "--map-current-user") if private_users else ()))
+        self.local.start(DUCK_SECRET_FILE=self.secret)
+        self.assert_says(self.local, "event=goose")
 
     def test_node_in_a_user_namespace_accepts_only_members(self):
         self.start(APPS)
