@@ -8,11 +8,16 @@
 namespace duckduckgoose::names {
 namespace {
 
-std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant now) {
+std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant now,
+                                          const std::set<std::string>& only) {
   using View = NameAllocator::View;
   std::map<std::string, View> views;
   std::set<std::string> with_explicit_delay;
+  const auto is_wanted = [&only](const std::string& it) {
+    return only.empty() || only.contains(it);
+  };
   for (const auto& [name, entry] : table.entries()) {
+    if (!is_wanted(name)) continue;
     if (entry.stopping) views[name] = {.token = entry.token, .stopping = entry.stopping};
     if (!entry.holder) continue;
     views[name] = {.holder = entry.holder->id,
@@ -25,6 +30,7 @@ std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant no
   }
   for (const auto& [id, node] : table.nodes()) {
     for (const Claim& claim : node.list) {
+      if (!is_wanted(claim.name)) continue;
       const auto held = views.find(claim.name);
       if (holds_name(claim.is) && held != views.end() && held->second.holder == id) {
         held->second.is_moving = held->second.is_moving || table.must_yield(now, claim, id);
@@ -61,8 +67,9 @@ std::vector<NameAllocator::View> views_of(const NameAllocator& table, Instant no
 
 }  // namespace
 
-std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
-  return views_of(*this, now);
+std::vector<NameAllocator::View> NameAllocator::view(Instant now,
+                                                     const std::set<std::string>& only) const {
+  return views_of(*this, now, only);
 }
 
 }  // namespace duckduckgoose::names

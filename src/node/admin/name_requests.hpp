@@ -12,7 +12,7 @@ class NameRequests {
   NameRequests(AdminContext& node, const StatusInputs& inputs, NameGranter& granter)
       : node_{node}, inputs_{inputs}, granter_{granter} {}
 
-  void list(const AdminRequest& request, OnResult on_result);        ///< GET /names?after=NAME.
+  void list(const AdminRequest& request, OnResult on_result);        ///< GET /names.
   void move(const AdminRequest& request, OnResult on_result);        ///< POST /names/NAME/handover.
   void disable(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/disable.
   void enable(const AdminRequest& request, OnResult on_result);      ///< POST /names/NAME/enable.
@@ -27,7 +27,7 @@ class NameRequests {
     Token token{};
   };
   void run_once_names_known(std::function<void(OnResult)> action, OnResult on_result);
-  [[nodiscard]] Result page_after(std::string_view name) const;
+  [[nodiscard]] Result page_after(std::string_view name, const std::set<std::string>& only) const;
   void begin_move(const AdminRequest& request, OnResult on_result);
   void await_move(const MovingName& moving, Instant until, OnResult on_result);
   [[nodiscard]] std::optional<Duration> known_delay(const std::string& name) const;

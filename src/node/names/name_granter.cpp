@@ -20,9 +20,10 @@ std::optional<std::string> why_promise_is_too_long(std::string_view users, Durat
          most + "`";
 }
 
-std::optional<std::vector<names::NameAllocator::View>> NameGranter::view(Instant now) const {
+std::optional<std::vector<names::NameAllocator::View>> NameGranter::view(
+    Instant now, const std::set<std::string>& only) const {
   if (!allocator_ || !engine_.leads(now)) return std::nullopt;
-  auto views = allocator_->view(now);
+  auto views = allocator_->view(now, only);
   std::erase_if(views, [this](const auto& it) { return is_job(it.name); });
   return views;
 }

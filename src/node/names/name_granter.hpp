@@ -38,8 +38,10 @@ class NameGranter {
 
   // ---- Reporting. The results are meaningful only on the goose.
 
-  /// All services in the cluster. None: this node is not the goose.
-  [[nodiscard]] std::optional<std::vector<names::NameAllocator::View>> view(Instant now) const;
+  /// All services in the cluster, or those in `only` if it has any. None: this node is not the
+  /// goose.
+  [[nodiscard]] std::optional<std::vector<names::NameAllocator::View>> view(
+      Instant now, const std::set<std::string>& only = {}) const;
   /// See RunnerSync::services().
   [[nodiscard]] const auto& services() const { return sync_.services(); }
   /// True if some node has requested a name during this tenure.
