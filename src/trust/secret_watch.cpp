@@ -17,13 +17,17 @@ std::optional<SecretResult> SecretDebouncer::add(SecretResult now) {
 }
 
 struct SecretWatch::State {
-  State(std::string file, const Secrets& known) : path{std::move(file)}, changes{known} {}
+  State(std::string file, const Secrets& known, std::function<void()> notify)
+      : path{std::move(file)}, changes{known}, on_news{std::move(notify)} {}
 
   /// Reads the file once. False: the watch has been stopped.
   bool read_file() {
     auto found = changes.add(read());
     const std::scoped_lock lock{mutex};
-    if (found) news = std::move(found);
+    if (found && !is_over) {
+      news = std::move(found);
+      on_news();
+    }
     return !is_over;
   }
 
@@ -35,16 +39,18 @@ struct SecretWatch::State {
 
   std::string path;
   SecretDebouncer changes;
+  std::function<void()> on_news;
 
   std::mutex mutex;  ///< Guards the members below.
   std::optional<SecretResult> news;
   bool is_over = false;
 };
 
-SecretWatch::SecretWatch(std::string path, const Secrets& known)
-    : state_{std::make_shared<State>(std::move(path), known)} {
+SecretWatch::SecretWatch(std::string path, const Secrets& known, std::function<void()> on_news)
+    : state_{std::make_shared<State>(std::move(path), known, std::move(on_news))} {
   has_thread_ = os::start_thread([state = state_] {
-    while (state->read_file()) std::this_thread::sleep_for(poll_interval);
+    while (state->read_file())
+      std::this_thread::sleep_for(state->changes.is_changing() ? confirm_interval : poll_interval);
   });
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +24,8 @@ class SecretDebouncer {
   /// Takes the result of one read, and returns it if it is a change to report. None: there is
   /// nothing new, or the file might still be changing.
   [[nodiscard]] std::optional<SecretResult> add(SecretResult now);
+  /// True if the last read has found a change that the next one must confirm.
+  [[nodiscard]] bool is_changing() const { return last_ != reported_; }
 
  private:
   SecretResult last_;
@@ -34,18 +37,24 @@ class SecretDebouncer {
 class SecretWatch {
  public:
   /// Starts watching `path`. `known` are the secrets that the caller has already read from it.
-  SecretWatch(std::string path, const Secrets& known);
+  /// The thread calls `on_news` when take() has something to return, until this object is
+  /// destroyed.
+  SecretWatch(std::string path, const Secrets& known, std::function<void()> on_news);
   ~SecretWatch();
   SecretWatch(const SecretWatch&) = delete;
   SecretWatch& operator=(const SecretWatch&) = delete;
 
   /// The change since the last call. None: the file has not changed.
   [[nodiscard]] std::optional<SecretResult> take();
+  /// False if the thread could not be started. take() then reads the file, so keep calling it.
+  [[nodiscard]] bool has_thread() const { return has_thread_; }
 
   /// The interval at which the thread reads the secret file.
-  static constexpr Duration poll_interval = std::chrono::milliseconds{200};
-  static_assert(3 * poll_interval < std::chrono::seconds{1},
-                "docs/security.md promises a second: two looks, and the call of take()");
+  static constexpr Duration poll_interval = std::chrono::milliseconds{500};
+  /// How soon it reads the file again to confirm a change.
+  static constexpr Duration confirm_interval = std::chrono::milliseconds{200};
+  static_assert(poll_interval + 2 * confirm_interval < std::chrono::seconds{1},
+                "docs/security.md promises a second, even if the first read finds half a file");
 
  private:
   struct State;

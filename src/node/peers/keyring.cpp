@@ -75,7 +75,7 @@ SecretReader::SecretReader(net::Loop& loop, Log& log, Keyring& keyring, const st
     : loop_{loop},
       log_{log},
       keyring_{keyring},
-      watch_{path, read.secrets},
+      watch_{path, read.secrets, [this] { loop_.post([this] { poll(); }); }},
       listener_{std::move(listener)} {
   log_.info("secret", "using " + description(read.secrets) + " from " + path);
   if (read.is_widely_readable) {
@@ -89,7 +89,11 @@ SecretReader::SecretReader(net::Loop& loop, Log& log, Keyring& keyring, const st
 void SecretReader::poll() {
   if (auto secrets = watch_.take()) apply(*std::move(secrets));
   listener_.on_poll();
-  timer_ = loop_.timer_at(net::Loop::now() + trust::SecretWatch::poll_interval, [this] { poll(); });
+  const Instant now = net::Loop::now();
+  const bool is_rotating = keyring_.secrets()->all().size() > 1 || now < rotating_until_;
+  const Duration pause = is_rotating || !watch_.has_thread() ? trust::SecretWatch::confirm_interval
+                                                             : std::chrono::seconds{5};
+  timer_ = loop_.timer_at(now + pause, [this] { poll(); });
 }
 
 void SecretReader::apply(std::expected<trust::Secrets, std::string> secrets) {
@@ -100,6 +104,7 @@ void SecretReader::apply(std::expected<trust::Secrets, std::string> secrets) {
   } else {
     log_.info("secret", "the secret file has changed; now using " + description(*secrets));
     keyring_.replace(*std::move(secrets));
+    rotating_until_ = net::Loop::now() + std::chrono::minutes{1};
     listener_.on_change();
   }
 }

@@ -69,7 +69,8 @@ class SecretReader {
  public:
   struct Listener {
     std::function<void()> on_change;  ///< The keyring's secrets have changed.
-    std::function<void()> on_poll;    ///< Called after each poll, five times a second.
+    /// Called five times a second while secrets are being rotated, and otherwise every 5 s.
+    std::function<void()> on_poll;
   };
 
   /// `read` is the file's content at startup.
@@ -87,6 +88,7 @@ class SecretReader {
   Keyring& keyring_;
   trust::SecretWatch watch_;
   Listener listener_;
+  Instant rotating_until_;  ///< Links can still be using a secret that has just been removed.
   net::Timer timer_;
 };
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <thread>
+#include <semaphore>
 
 namespace duckduckgoose::trust {
 namespace {
@@ -40,22 +40,21 @@ class SecretWatchTest : public testing::Test {
     std::filesystem::rename(path_ + ".new", path_);
   }
 
-  static std::expected<Secrets, std::string> next(SecretWatch& watch) {
-    for (;;) {  // bounded by the test's timeout
-      if (auto news = watch.take()) return *std::move(news);
-      std::this_thread::sleep_for(std::chrono::milliseconds{10});
-    }
+  std::expected<Secrets, std::string> next(SecretWatch& watch) {
+    news_.acquire();  // bounded by the test's timeout
+    return watch.take().value_or(std::unexpected{"there is no news"});
   }
 
   std::string directory_;
   std::string path_;
+  std::counting_semaphore<> news_{0};
 };
 
 TEST_F(SecretWatchTest, reports_each_change_to_the_secret_file_once) {
   const Secret first = Secret::generate();
   const Secret second = Secret::generate();
   put(first.text());
-  SecretWatch watch{path_, read_secret_file(path_)->secrets};
+  SecretWatch watch{path_, read_secret_file(path_)->secrets, [this] { news_.release(); }};
   put(first.text() + "\n# the same\n");
   put(second.text() + "\n" + first.text());
   EXPECT_EQ(next(watch)->all(), (std::vector{second, first}));
