@@ -52,8 +52,8 @@ class Disable(DisableTest):
         send(self.c, 3_600_000)
         harness.until("the goose has the longest piece of work",
                       lambda: self.entry().get("work_ms") == 3_600_000)
-        self.assert_refused(self.a.command("disable", self.name, "--timeout", "10m", "--quiet"),
-                            harness.TRY_AGAIN, "its last call might continue for 1h")
+        self.assert_refused(self.a.command("disable", self.name, "--timeout", "10m"),
+                            harness.TRY_AGAIN, "its last call might continue for 75 min")
         self.assertTrue(self.entry()["disabled"]["stopped"])
         send(self.c, 500)
         harness.until("the goose has the new value", lambda: self.entry().get("work_ms") == 1000)
