@@ -157,6 +157,50 @@ class Descendants(ScriptedTest):
                 program.wait()
                 (self.assert_survive if survives else self.until_dead)(child)
 
+    def test_closing_one_election_keeps_the_ties_of_another(self):
+        program = self.python("""
+            duckduckgoose.join("mail").wait()
+            start("child")
+            duckduckgoose.join("report").close()
+            say("closed")
+            stay()""")
+        child = self.pid_of(program, "child")
+        program.until_line("closed")
+        self.until_tied(program, 1)
+        program.kill()
+        self.until_dead(child)
+
+    def test_forked_child_that_joins_has_ties_of_its_own(self):
+        program = self.python("""
+            mail = duckduckgoose.join("mail")
+            if os.fork() == 0:
+                say("forked", os.getpid())
+                await_test()
+                duckduckgoose.join("report").wait()
+                start("child")
+                await_test()
+                ctypes.CDLL(None).exit(0)
+            stay()""")
+        forked = self.pid_of(program, "forked")
+        os.kill(forked, signal.SIGUSR1)
+        child = self.pid_of(program, "child")
+        os.kill(forked, signal.SIGUSR1)
+        self.until_dead(forked, child)
+
+    def test_children_survive_sigterm_if_the_turn_ends_in_time(self):
+        count = 100  # Releasing this many ties takes longer than delivering the signal.
+        program = self.python(f"""
+            def task(turn):
+                for number in range({count}):
+                    start(f"child{{number}}:")
+            duckduckgoose.lead("mail", task, 1000, stop_time=1000)
+            stay()""")
+        children = [self.pid_of(program, f"child{it}:") for it in range(count)]
+        self.until_tied(program, count)
+        program.signal(signal.SIGTERM)
+        self.assertEqual(program.wait(), -signal.SIGTERM)
+        self.assert_survive(*children)
+
     def test_nothing_is_tied_with_kill_false(self):
         program = self.python("""
             duckduckgoose.join("mail", kill=False).wait()

@@ -102,6 +102,20 @@ class Sigterm(EndingTest):
                 self.assertEqual(program.until_line("handled"), "handled True True")
                 self.assertEqual(program.wait(), 0)
 
+    def test_later_handler_can_call_its_predecessor_without_ending_the_turn(self):
+        program = self.python("""
+            turns, began = [], threading.Event()
+            duckduckgoose.lead("mail", lambda it: (turns.append(it), began.set()), 1000)
+            began.wait()
+            replace = ctypes.CDLL(None).signal  # Python does not know the library's handler.
+            replace.restype = ctypes.CFUNCTYPE(None, ctypes.c_int)
+            previous = replace(signal.SIGTERM, None)
+            signal.signal(signal.SIGTERM, lambda number, _: previous(number))
+            signal.raise_signal(signal.SIGTERM)
+            say("handled", turns[0].sleep(1))""")
+        self.assertEqual(program.until_line("handled"), "handled True")
+        self.assertEqual(program.wait(), 0)
+
     def test_has_its_default_action_again_after_stop(self):
         program = self.python("""
             duckduckgoose.lead("mail", lambda _: None).stop()
