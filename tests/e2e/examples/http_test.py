@@ -500,6 +500,22 @@ class JavaScriptLoop(Loop, JavaScript, ExampleTest):
             const headers =""")
         self.assert_says(self.start(*[self.hold(1, 300)] * 500), "worked until the deadline")
 
+    def test_only_one_worker_of_a_cluster_asks(self):
+        self.edit_script("const env =", """
+            const cluster = require("node:cluster");
+            if (cluster.isPrimary) {
+              for (const WORK_MS of [1, 2]) {
+                cluster.fork({ WORK_MS }).on("listening", ({ port }) => {
+                  if (port > 0) console.log("worker is serving");
+                });
+              }
+              return;
+            }
+            const env =""")
+        self.start().until_line("worker is serving", 2)
+        self.until_asked(len(self.asked) + 50)
+        self.assertEqual(len(set(self.asked[:])), 1)
+
     def use_the_manuals_batch(self):
         self.edit_script("whileLeader(sendOneMail,", """
             const outbox = [1, 2, 3], send = (mail, token) => sendOneMail(token);
