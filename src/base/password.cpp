@@ -58,8 +58,14 @@ std::string without_password(std::string_view text) {
 std::string message_without_password(std::string_view message) {
   const std::size_t mark = std::min(message.find("://"), message.find('@'));
   const std::size_t word = message.rfind(' ', mark) + 1;  // npos + 1 is 0
-  const std::size_t start = start_after_key(message) <= word ? 0 : word;
-  return std::string{message.substr(0, start)} + without_password(message.substr(start));
+  if (start_after_key(message) <= word) return without_password(message);
+  // Only a password that precedes an "@" can span several words.
+  const std::size_t end = message.contains('@') ? nowhere : message.find(' ', word);
+  const std::string_view suspect = message.substr(word, end - word);
+  const std::string shown = without_password(suspect);
+  const bool has_more = end != nowhere && shown == suspect;
+  return std::string{message.substr(0, word)} + shown +
+         (has_more ? message_without_password(message.substr(end)) : "");
 }
 
 }  // namespace duckduckgoose

@@ -136,7 +136,7 @@ TEST_F(Scripts, have_their_errors_cut_off_at_a_password_but_not_at_an_ordinary_c
            {"psql: invalid URI postgres://app:my secret@db", "psql: invalid URI postgres://..."},
            {"error: cannot use app:secret@tcp(db)", "error: cannot use app:..."},
            {"error: password = my secret@1", "error: password =..."},
-           {"error: no route to https://db/lease", "error: no route to https://db/lease"},
+           {"https://db/a: 403; see https://db/?key=secret", "https://db/a: 403; see https://..."},
            {"psql: error: no user app@corp", "psql: error: no user app@corp"}}) {
     std::ofstream{directory_ + "/error"} << error;
     EXPECT_FALSE(read());
