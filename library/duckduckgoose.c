@@ -343,8 +343,7 @@ static void read_message(struct rules* r, int64_t now, const char* message) {
 
 struct tie {
   pid_t process;
-  int is_spared;  // The process is older than the elections, so its sockets only identify it.
-  int fds[2];     // -1: there were no descriptors left.
+  int fds[2];  // -1: there were no descriptors left.
 };
 
 struct ties {
@@ -352,32 +351,51 @@ struct ties {
   size_t count;
   size_t capacity;
   int has_own_table;  // Without it, which takes Linux 5.9, a tie gets no sockets.
+  int64_t since;      // A process that has started before this clock tick is spared.
 };
 
 // A process with its own session is meant to outlive its parent.
 static int is_in_our_session(pid_t process) { return getsid(process) == getsid(0); }
 
-static void add_tie(struct ties* ties, pid_t process, int is_spared) {
-  for (size_t i = 0; i < ties->count; ++i) {
-    if (ties->all[i].process == process) return;
-  }
-  if (!is_in_our_session(process)) return;
+static void add_tie(struct ties* ties, pid_t process) {
   if (ties->count == ties->capacity) {
     struct tie* const more = realloc(ties->all, (2 * ties->capacity + 8) * sizeof *more);
     if (more == NULL) return;
     ties->all = more;
     ties->capacity = 2 * ties->capacity + 8;
   }
-  struct tie tie = {process, is_spared, {-1, -1}};
+  struct tie tie = {process, {-1, -1}};
   if (!ties->has_own_table || syscall(SYS_socketpair, AF_UNIX, SOCK_STREAM, 0, tie.fds) != 0) {
     tie.fds[0] = tie.fds[1] = -1;
   }
   for (int i = 0; i < 2 && tie.fds[i] >= 0; ++i) {
     syscall(SYS_fcntl, tie.fds[i], F_SETSIG, SIGKILL);
     syscall(SYS_fcntl, tie.fds[i], F_SETOWN, process);
-    if (!is_spared) syscall(SYS_fcntl, tie.fds[i], F_SETFL, O_ASYNC);
+    syscall(SYS_fcntl, tie.fds[i], F_SETFL, O_ASYNC);
   }
   ties->all[ties->count++] = tie;
+}
+
+// The clock tick in which a process has started, given its `stat` file. 0: unknown.
+static int64_t start_in(long stat) {
+  enum { spaces_before_start = 20 };  // Counted from the end of the name; see proc_pid_stat(5).
+  char text[1024] = "";
+  const char* at = syscall(SYS_read, stat, text, sizeof text - 1) > 0 ? strrchr(text, ')') : NULL;
+  for (int i = 0; i < spaces_before_start && at != NULL; ++i) at = strchr(at + 1, ' ');
+  return at == NULL ? 0 : strtoll(at, NULL, 10);
+}
+
+// A tie is added while all of a scan's files are open, so it leaves room for the next scan.
+static void tie_unless_spared(struct ties* ties, pid_t process) {
+  for (size_t i = 0; i < ties->count; ++i) {
+    if (ties->all[i].process == process) return;
+  }
+  if (!is_in_our_session(process)) return;
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/stat", (int)process);
+  const long stat = syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC);
+  if (start_in(stat) >= ties->since) add_tie(ties, process);
+  if (stat >= 0) syscall(SYS_close, stat);
 }
 
 // Removes a tie without harming its process.
@@ -389,21 +407,17 @@ static void remove_tie(struct ties* ties, size_t index) {
 }
 
 static void release_ties(struct ties* ties) {
-  for (size_t i = ties->count; i-- > 0;) {
-    if (!ties->all[i].is_spared) remove_tie(ties, i);
-  }
+  while (ties->count != 0) remove_tie(ties, 0);
 }
 
 // Whether the process has exited, or has started its own session. Only sockets can prove that a PID
 // has not been reused, so a descendant without them must be found again.
 static int is_stale(const struct tie* tie) {
-  if (!is_in_our_session(tie->process)) return 1;
-  if (tie->fds[0] < 0) return !tie->is_spared;
+  if (tie->fds[0] < 0 || !is_in_our_session(tie->process)) return 1;
   return syscall(SYS_fcntl, tie->fds[0], F_GETOWN) != tie->process;
 }
 
-// Ties are added while `threads` and the file are open, so they leave room for the next scan.
-static void tie_children_of_thread(struct ties* ties, long threads, const char* id, int is_spared) {
+static void tie_children_of_thread(struct ties* ties, long threads, const char* id) {
   char text[4096];
   snprintf(text, sizeof text, "%.10s/children", id);
   const long file = syscall(SYS_openat, threads, text, O_RDONLY | O_CLOEXEC);
@@ -411,14 +425,14 @@ static void tie_children_of_thread(struct ties* ties, long threads, const char* 
   pid_t child = 0;
   for (long size = 0; (size = syscall(SYS_read, file, text, sizeof text)) > 0;) {
     for (long i = 0; i < size; ++i) {  // A space follows every number.
-      if (text[i] == ' ') add_tie(ties, child, is_spared);
+      if (text[i] == ' ') tie_unless_spared(ties, child);
       child = text[i] == ' ' ? 0 : 10 * child + (text[i] - '0');
     }
   }
   syscall(SYS_close, file);
 }
 
-static void tie_children(struct ties* ties, pid_t parent, int is_spared) {
+static void tie_children(struct ties* ties, pid_t parent) {
   enum { length_offset = 16, name_offset = 19 };  // In a linux_dirent64; see getdents(2).
   char entries[4096] __attribute__((aligned(8)));
   snprintf(entries, sizeof entries, "/proc/%d/task", (int)parent);
@@ -429,7 +443,7 @@ static void tie_children(struct ties* ties, pid_t parent, int is_spared) {
     for (const char* entry = entries; entry < entries + size; entry += length) {
       memcpy(&length, entry + length_offset, sizeof length);
       const char* const id = entry + name_offset;
-      if (*id != '.') tie_children_of_thread(ties, threads, id, is_spared);
+      if (*id != '.') tie_children_of_thread(ties, threads, id);
     }
   }
   syscall(SYS_close, threads);
@@ -443,29 +457,23 @@ static int has_visible_children(void) {
          readlink("/proc/self", self, sizeof self - 1) > 0 && strtol(self, NULL, 10) == getpid();
 }
 
-// Updates the ties, and returns the number of descendants. Each of them gets the signal `number`,
-// unless that is 0, before its children are listed.
-static size_t tie_descendants(struct ties* ties, int number) {
+// Updates the ties. Each descendant gets the signal `number`, unless that is 0, before its children
+// are listed.
+static void tie_descendants(struct ties* ties, int number) {
   for (size_t i = ties->count; i-- > 0;) {
     if (is_stale(&ties->all[i])) remove_tie(ties, i);
   }
-  if (has_visible_children()) tie_children(ties, getpid(), 0);
-  size_t count = 0;
+  if (has_visible_children()) tie_children(ties, getpid());
   for (size_t i = 0; i < ties->count; ++i) {  // The list grows meanwhile.
-    if (ties->all[i].is_spared) continue;
-    ++count;
     if (number != 0) kill(ties->all[i].process, number);
-    tie_children(ties, ties->all[i].process, 0);
+    tie_children(ties, ties->all[i].process);
   }
-  return count;
 }
 
 // Stops each descendant first, because the new child of a killed process could not be found.
 static void kill_descendants(struct ties* ties) {
   tie_descendants(ties, SIGSTOP);
-  for (size_t i = 0; i < ties->count; ++i) {
-    if (!ties->all[i].is_spared) kill(ties->all[i].process, SIGKILL);
-  }
+  for (size_t i = 0; i < ties->count; ++i) kill(ties->all[i].process, SIGKILL);
 }
 
 // ---- An election: the rules, the connection to the node, and the kill timer.
@@ -744,13 +752,22 @@ static void await_request(struct watcher* w, int64_t pause) {
   }
 }
 
+// Waits for the next clock tick, and returns it. Every process that exists by then has an earlier
+// start time. A list of them could miss one, if the thread that has started it is just exiting.
+static int64_t await_tick(void) {
+  const int64_t length = 1000 * MS / sysconf(_SC_CLK_TCK);
+  const int64_t tick = time_of(CLOCK_BOOTTIME) / length + 1;
+  while (time_of(CLOCK_BOOTTIME) < tick * length) poll(NULL, 0, 1);
+  return tick;
+}
+
 static void* run_watcher(void* argument) {
   enum { close_range_number = 436, close_range_unshare = 2 };  // Older headers lack both.
   struct watcher* const w = argument;
   struct ties ties = {0};
   ties.has_own_table = syscall(close_range_number, 0, UINT_MAX, close_range_unshare) == 0;
-  // Such as a proxy or a logger that a start script has launched before its `exec`.
-  if (has_visible_children()) tie_children(&ties, getpid(), 1);
+  // Spare a proxy or a logger, for example, that a start script has launched before its `exec`.
+  if (has_visible_children()) ties.since = await_tick();
   int64_t pause = 0;
   lock();
   while (!w->must_exit || w->waiting != 0) {
@@ -758,12 +775,12 @@ static void* run_watcher(void* argument) {
     const int has_turn = soonest_kill() != NEVER;
     unlock();
     if (!has_turn) release_ties(&ties);
-    const size_t count = has_turn ? tie_descendants(&ties, 0) : 0;
+    if (has_turn) tie_descendants(&ties, 0);
     lock();
     w->kills_at = soonest_kill();
     const int64_t left = w->kills_at - now_us();
     const int is_terminated = __atomic_load_n(&has_sigterm, __ATOMIC_SEQ_CST);
-    if (left <= 0 && (count != 0 || is_terminated)) kill_program(&ties, is_terminated);
+    if (left <= 0 && (ties.count != 0 || is_terminated)) kill_program(&ties, is_terminated);
     w->served = round;
     pthread_cond_broadcast(&w->change);
     // Look more often at the start of a turn, when the work usually starts its commands.
@@ -772,7 +789,7 @@ static void* run_watcher(void* argument) {
     if (!is_asked) await_request(w, sooner(pause, left > MS ? left : MS));
   }
   unlock();
-  while (ties.count != 0) remove_tie(&ties, 0);
+  release_ties(&ties);
   free(ties.all);
   return NULL;
 }
@@ -1186,7 +1203,7 @@ ddg_election* ddg_join(const char* name, const ddg_options* options) {
   elections = e;
   __atomic_store_n(&joined_process, getpid(), __ATOMIC_SEQ_CST);
   const int is_watched = !e->kills || watcher != NULL || start_watcher();
-  if (watcher != NULL && watcher->served == 0) await_round();  // It lists the children to spare.
+  if (watcher != NULL && watcher->served == 0) await_round();  // It decides whom to spare.
   if (!is_in_memory(e)) dial(e, now_us());  // so that ddg_why() can report a missing node
   const int is_started = r->wants = is_watched && start_thread(&e->thread, run_thread, e);
   publish_state(e);
@@ -1290,7 +1307,8 @@ int ddg_sleep(ddg_election* e, uint64_t token, int64_t timeout_ms) {
 
 int ddg_left_ms(ddg_election* e, uint64_t token) {
   begin(e);
-  const int64_t left = e->rules.token == token ? over_at(&e->rules) - now_us() : 0;
+  const int64_t limit = sooner(over_at(&e->rules), kills_at(e));
+  const int64_t left = e->rules.token == token ? limit - now_us() : 0;
   end(e);
   return left > 0 ? (int)sooner(left / MS, INT_MAX) : 0;
 }

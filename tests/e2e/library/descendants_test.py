@@ -75,10 +75,38 @@ class Descendants(ScriptedTest):
         spared = [self.pid_of(program, it) for it in ("older", "detached")]
         doomed = [self.pid_of(program, it)
                   for it in ("before_turn", "own_group", "shell", "grandchild")]
-        self.until_tied(program, len(doomed) + 1)
+        self.until_tied(program, len(doomed))
         program.kill()
         self.until_dead(*doomed)
         self.assert_survive(*spared)
+
+    def test_older_children_are_spared_even_if_their_threads_exit_during_the_join(self):
+        program = self.python("""
+            started = threading.Barrier(9)
+            for _ in range(100):
+                threading.Thread(target=stay, daemon=True).start()
+            for number in range(8):
+                threading.Thread(target=lambda it=f"older{number}": (start(it), started.wait())
+                                 ).start()
+            started.wait()
+            duckduckgoose.join("mail").wait()
+            start("child")
+            ctypes.CDLL(None).exit(0)""")
+        spared = [self.pid_of(program, f"older{it}") for it in range(8)]
+        self.until_dead(self.pid_of(program, "child"))
+        program.wait()
+        self.assert_survive(*spared)
+
+    def test_program_is_not_killed_within_the_time_that_it_has_left(self):
+        program = self.python("""
+            turn = duckduckgoose.join("mail", stop_time=20).wait()
+            start("child")
+            turn.sleep(1000)
+            say("left", turn.left())
+            turn.stopped()""")
+        self.pid_of(program, "child")
+        self.fake.give(7, end=True)
+        self.assertLessEqual(float(program.until_line("left").split()[1]), 19)
 
     def test_children_of_an_older_process_are_spared(self):
         program = self.python("""
@@ -92,7 +120,7 @@ class Descendants(ScriptedTest):
         spared = [self.pid_of(program, it) for it in ("older", "its_child")]
         program.signal(signal.SIGUSR1)
         child = self.pid_of(program, "child")
-        self.until_tied(program, 2)
+        self.until_tied(program, 1)
         program.kill()
         self.until_dead(child)
         self.assert_survive(*spared)
@@ -221,7 +249,7 @@ class Descendants(ScriptedTest):
             say("used", len(os.listdir("/proc/self/fd")) - before)
             stay()""")
         children = [self.pid_of(program, f"child{it}:") for it in range(40)]
-        self.until_tied(program, 15)
+        self.until_tied(program, 14)
         program.signal(signal.SIGUSR1)
         self.assertEqual(program.until_line("used"), "used 0")
         self.fake.give(7, end=True)
