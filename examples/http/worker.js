@@ -13,7 +13,8 @@ const env = process.env;
 const PORT = env.PORT ?? 8080;
 const STATUS_URL = env.STATUS_URL ?? "http://127.0.0.1:4001/names/mail/status";
 const MAIL_URL = env.MAIL_URL ?? `http://127.0.0.1:${PORT}/`; // A stand-in for your mail API.
-const WORK_MS = Number(env.WORK_MS ?? 5000); // The longest piece of work, the same on all replicas.
+// The longest piece of work. It must be the same on all replicas.
+const WORK_MS = Math.ceil(env.WORK_MS ?? 5000);
 const HOLD_MS = Number(env.HOLD_MS ?? 500); // Enough for the sidecar to respond.
 const PERIOD_MS = Number(env.PERIOD_MS ?? 1000); // The pause between two pieces.
 const POLL_MS = Math.min(PERIOD_MS, 1000);
