@@ -405,6 +405,18 @@ class Processes(WorkersTest):
             duckduckgoose.lead("mail", task, where="memory", stop_time=1000)
             began.wait()"""), "True\n")
 
+    def test_call_keeps_its_process_pool_at_exit(self):
+        self.assertEqual(self.output_of("""
+            import duckduckgoose, multiprocessing, threading
+            began = threading.Event()
+            def task(turn):
+                with multiprocessing.get_context("fork").Pool(1) as pool:
+                    began.set()
+                    turn.sleep(1000)
+                    print(pool.apply(abs, [-7]))
+            duckduckgoose.lead("mail", task, where="memory", stop_time=1000)
+            began.wait()"""), "7\n")
+
     def test_exception_is_logged_if_logging_is_configured_after_the_routine_lines(self):
         self.assertIn("ZeroDivisionError", self.output_of("""
             import duckduckgoose, logging.config, logging.handlers, queue
