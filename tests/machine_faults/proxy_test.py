@@ -66,6 +66,11 @@ class Proxy(machines.MachinesTest):
         spare.reboot()  # HAProxy must start at boot, although the other machine has the virtual IP.
         self.assertEqual(self.until_well(), (holder, spare))
 
+    def test_virtual_ip_moves_if_haproxy_hangs(self):
+        holder, spare = self.until_well()
+        holder.run("pkill -STOP --exact --newest haproxy")
+        self.until_only_on(spare)
+
     def test_virtual_ip_moves_if_haproxy_stops_on_the_active_machine(self):
         holder, spare = self.until_well()
         holder.run("systemctl stop haproxy")
