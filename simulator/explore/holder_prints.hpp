@@ -52,7 +52,8 @@ inline auto parts(const names::NameAllocator::Entry& it) {
                   it.delay, it.is_granted, it.full_grant_length, it.vips, it.had_unlisted_vips);
 }
 inline auto parts(const names::NameAllocator::LastTurn& it) {
-  return std::tie(it.token, it.must_move, it.before_election, it.successor, it.expired_on);
+  return std::tie(it.token, it.must_move, it.before_election, it.successor, it.expired_on,
+                  it.holders.ids);
 }
 inline auto parts(const names::NameAllocator::Block& it) { return std::tie(it.until, it.turn); }
 inline auto parts(const names::NameAllocator::Node& it) {

@@ -83,6 +83,12 @@ void crash_runner(RecordMachine& machine, const std::string& name, Instant now) 
   machine.programs.forget_grants();
 }
 
+/// What a holder asks for after `sought`.
+std::string_view next_request(std::string_view sought, const RecordWorld& world) {
+  if (sought.empty() && world.limits.failures > 0) return elector::unfailed_machine;
+  return sought == elector::any_machine ? "" : elector::any_machine;
+}
+
 }  // namespace
 
 /// Creates one initial state for each combination of clocks.
@@ -149,6 +155,7 @@ void RecordSearch::go_on_from(const Next& from) {
     if (left.stops > 0) try_move(from, Kind::stop, place);
     if (left.holds > 0) try_move(from, Kind::hold, place);
     if (left.dampenings > 0) try_move(from, Kind::dampen, place);
+    if (left.failures > 0) try_move(from, Kind::fail, place);
     if (left.crashes > 0) try_move(from, Kind::crash, place);
   }
   for (std::size_t program = 0; program < world_.programs; ++program) {
@@ -269,8 +276,7 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       return true;
     case Move::Kind::look:
       --left.handovers;
-      machine.claim->seek_successor(machine.claim->sought_successor().empty() ? elector::any_machine
-                                                                              : "");
+      machine.claim->seek_successor(next_request(machine.claim->sought_successor(), world_));
       return true;
     case Move::Kind::stop:
       --left.stops;
@@ -283,6 +289,10 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       --left.dampenings;
       machine.volunteers = !machine.volunteers;
       machine.claim->set_volunteers(machine.volunteers);
+      return true;
+    case Move::Kind::fail:
+      --left.failures;
+      machine.claim->set_has_failed(true);
       return true;
     case Move::Kind::crash:
       --left.crashes;

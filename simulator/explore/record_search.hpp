@@ -54,6 +54,7 @@ class RecordSearch {
       stop,
       hold,
       dampen,
+      fail,
       crash,
       start,
       free_for_dead,

@@ -58,6 +58,8 @@ std::string RecordSearch::text_of(const Move& move) const {
       return who + " grants a hold";
     case Move::Kind::dampen:
       return who + " stops or resumes volunteering as a successor";
+    case Move::Kind::fail:
+      return "the work fails on " + who;
     case Move::Kind::crash:
       return "the runner of " + who + " dies";
     case Move::Kind::start:

@@ -70,12 +70,12 @@ class Numbers {
 void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordState& state,
                Instant now, const Numbers& number) {
   const auto& [own_name, previous_name, wants_lease, sought_successor, asked, must_free, why, seen,
-               since, top, write, until, turn, is_late, held_until, volunteers, granted_until] =
-      claim.state();
+               since, top, write, until, turn, is_late, held_until, volunteers, granted_until,
+               has_failed] = claim.state();
   const auto left = [now](Instant at) { return std::max(at - now, Duration{0}); };
   print.add(previous_name, wants_lease, sought_successor, number.of(asked), must_free,
             until.has_value());
-  print.add(left(held_until), volunteers, left(granted_until));
+  print.add(left(held_until), volunteers, left(granted_until), has_failed);
   if (until) print.add(left(*until), number.of(turn.token));
   if (may_go_back(state)) print.add(number.of(top));
   // The record that a machine has read matters only while the machine can still overwrite it.
@@ -99,6 +99,7 @@ const std::vector<RecordWorld>& record_worlds() {
       {.name = "record_late", .writes_max = 3, .limits = {.stops = 1}, .shows_old = true},
       {.name = "record_unlike", .waits = {1, 2}, .limits = {.handovers = 1}},
       {.name = "record_requests", .limits = {.handovers = 1, .requests = 2}},
+      {.name = "record_unfailed", .limits = {.handovers = 2, .requests = 1, .failures = 1}},
       {.name = "record_crashes", .limits = {.crashes = 3}},
       {.name = "record_deleted", .limits = {.crashes = 1, .deletions = 2}},
       {.name = "record_restored", .limits = {.backups = 1}, .repeats = true},
@@ -156,7 +157,7 @@ std::uint64_t print_of(const RecordState& state) {
   Hasher print;
   print.add(left.crashes, left.handovers, left.requests, left.stops, left.deletions, left.backups,
             left.edits, number.of(state.token), number.writes(), state.backup.has_value());
-  print.add(left.holds, left.dampenings, left.misses);
+  print.add(left.holds, left.dampenings, left.misses, left.failures);
   for (const elector::ReadResult* it :
        {&state.store, &state.before, state.backup ? &*state.backup : nullptr}) {
     print.add(it != nullptr && it->record ? number.print(*it->record) : 0);

@@ -27,6 +27,9 @@ struct RecordTally {
   std::uint8_t holds = 0;
   std::uint8_t dampenings = 0;  ///< A machine stops or resumes volunteering as a successor.
   std::uint8_t misses = 0;      ///< A program disconnects before it has read a response.
+  /// The work fails on a machine. If the world allows this, a holder first asks for an unfailed
+  /// one.
+  std::uint8_t failures = 0;
 };
 
 /// A few machines that share one record, and the bounds of an exhaustive search over them. Their

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "cluster/cluster_chaos.hpp"
+#include "cluster/placement_chaos.hpp"
 #include "cluster/store_chaos.hpp"
 #include "core/seeds.hpp"
 #include "program/commands.hpp"
@@ -25,6 +26,16 @@ auto with_chaos_for(Workload workload, Run run) {
   std::unreachable();
 }
 
+template <class Run>
+int run_command(const std::string& name, std::uint64_t seeds, std::uint64_t from,
+                bool keeps_going) {
+  Report report{name};
+  const std::string replay = name + " --only";
+  const std::uint64_t done = run_seeds<Run>(replay.c_str(), seeds, from, keeps_going, report);
+  std::printf("%s\n", report.closing("seeds", done).c_str());
+  return report.violations() == 0 ? 0 : 1;
+}
+
 }  // namespace
 
 int nodes(std::uint64_t seeds, std::uint64_t from, bool keeps_going, Workload workload) {
@@ -44,13 +55,17 @@ int replay_nodes(std::uint64_t seed, Workload workload) {
 }
 
 int stores(std::uint64_t seeds, std::uint64_t from, bool keeps_going) {
-  Report report{"stores"};
-  const std::uint64_t done =
-      run_seeds<StoreChaos>("stores --only", seeds, from, keeps_going, report);
-  std::printf("%s\n", report.closing("seeds", done).c_str());
-  return report.violations() == 0 ? 0 : 1;
+  return run_command<StoreChaos>("stores", seeds, from, keeps_going);
 }
 
 int replay_stores(std::uint64_t seed) { return replay_seed<StoreChaos>("stores --only", seed); }
+
+int placement(std::uint64_t seeds, std::uint64_t from, bool keeps_going) {
+  return run_command<PlacementChaos>("placement", seeds, from, keeps_going);
+}
+
+int replay_placement(std::uint64_t seed) {
+  return replay_seed<PlacementChaos>("placement --only", seed);
+}
 
 }  // namespace duckduckgoose::sim

@@ -26,6 +26,9 @@ int replay_nodes(std::uint64_t seed, Workload workload);
 /// Like chaos() and replay(), but with runners whose machines share a record in a store.
 int stores(std::uint64_t seeds, std::uint64_t from, bool keeps_going);
 int replay_stores(std::uint64_t seed);
+/// The same for work that fails on two machines out of three.
+int placement(std::uint64_t seeds, std::uint64_t from, bool keeps_going);
+int replay_placement(std::uint64_t seed);
 
 /// Runs every graph in docs/internals/testing.md with every possible goose. `only` selects a single
 /// case and prints its trace.

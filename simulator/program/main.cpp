@@ -27,6 +27,8 @@ constexpr std::string_view help =
                                                   --jobs: they run a scheduled job
   duckduckgoose-sim stores [--seeds N] [--from S]  runners that share a record in a store;
                                                   --only SEED: one, with all that happens
+  duckduckgoose-sim placement [--seeds N] [--from S]  work that fails on two machines out of three;
+                                                  --only SEED: one, with all that happens
   duckduckgoose-sim graphs [--only CASE]          all graphs on five nodes, directed ones on four
   duckduckgoose-sim search [--states N] [--only WORLD]  all that can happen in small worlds, up to
                                                   N (1000000) states of each
@@ -129,16 +131,17 @@ int nodes(Arguments arguments) {
   return duckduckgoose::sim::nodes(seeds->many, seeds->from, keeps_going, workload);
 }
 
-int stores(Arguments arguments) {
+/// Runs a command that has no options but its seeds.
+int seeded(Arguments arguments, const std::string& command, auto run, auto replay) {
   if (const auto only = arguments.take("--only")) {
     const auto seed = number_in(*only);
     if (!seed) return wrong("--only is a seed, a number, not '" + *only + "'");
-    return duckduckgoose::sim::replay_stores(*seed);
+    return replay(*seed);
   }
   const bool keeps_going = arguments.take_flag("--keep-going");
-  const auto seeds = seeds_in(arguments, "stores");
+  const auto seeds = seeds_in(arguments, command);
   if (!seeds) return usage_error;
-  return duckduckgoose::sim::stores(seeds->many, seeds->from, keeps_going);
+  return run(seeds->many, seeds->from, keeps_going);
 }
 
 int search(Arguments arguments) {
@@ -193,7 +196,10 @@ int main(int argc, char** argv) {
   }
   if (command == "chaos") return chaos(arguments);
   if (command == "nodes") return nodes(arguments);
-  if (command == "stores") return stores(arguments);
+  namespace sim = duckduckgoose::sim;
+  if (command == "stores") return seeded(arguments, command, sim::stores, sim::replay_stores);
+  if (command == "placement")
+    return seeded(arguments, command, sim::placement, sim::replay_placement);
   if (command == "replay") return replay(arguments);
   if (command == "graphs") return graphs(arguments);
   if (command == "run") return run(arguments);

@@ -24,14 +24,6 @@
 namespace duckduckgoose::config {
 namespace {
 
-constexpr std::string_view blanks = " \t\r";
-
-std::string_view trimmed(std::string_view text) {
-  const auto first = text.find_first_not_of(blanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
-
 /// Strips a pair of enclosing quotes. If the same quote character also appears inside, the quotes
 /// enclose separate words and are kept as part of the command.
 std::string unquoted(std::string_view value) {

@@ -95,7 +95,8 @@ std::optional<LeaseElector::Write> LeaseElector::next_write(Instant now, Token w
   if (may_acquire(now)) return acquisition(wall_clock);
   const LeaseRecord& record = *last_read_->record;
   const bool is_asked = record.handover_to == machine_of(settings_.own_name) ||
-                        (record.handover_to == any_machine && volunteers_);
+                        (record.handover_to == any_machine && volunteers_) ||
+                        (record.handover_to == unfailed_machine && volunteers_ && !has_failed_);
   if (!is_asked) return std::nullopt;
   Write write{.record = record};
   write.record.handover_to.clear();
@@ -202,9 +203,10 @@ bool LeaseElector::may_acquire(Instant now) const {
 
 bool LeaseElector::must_renew(Instant now) const {
   const LeaseRecord& record = *last_read_->record;
+  const bool asks_another = !record.handover_to.empty() && record.handover_to != sought_successor_;
   const bool has_asked = !record.handover_to.empty() || !record.successor.empty();
   return now - written_at() >= settings_.ttl / writes_in_wait || !is_own_record() ||
-         sought_successor_.empty() == has_asked;
+         sought_successor_.empty() == has_asked || asks_another;
 }
 
 }  // namespace duckduckgoose::elector

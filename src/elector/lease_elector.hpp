@@ -99,6 +99,8 @@ class LeaseElector {
   [[nodiscard]] bool wants_lease() const { return wants_lease_; }
   /// Sets whether this machine responds when the holder asks for `any_machine` as its successor.
   void set_volunteers(bool volunteers) { volunteers_ = volunteers; }
+  /// Sets whether this machine ignores a request for an `unfailed_machine`.
+  void set_has_failed(bool has_failed) { has_failed_ = has_failed; }
   /// Requests a successor to hand the lease over to. `who` is `any_machine` or a machine's name. An
   /// empty `who` withdraws the request.
   void seek_successor(std::string_view who) { sought_successor_ = sanitised(who); }
@@ -154,7 +156,7 @@ class LeaseElector {
     return std::tie(settings_.own_name, settings_.previous_name, wants_lease_, sought_successor_,
                     handover_nonce_, must_release_, end_reason_, last_read_, version_since_,
                     highest_token_, pending_write_, until_, turn_record_, took_over_expired_,
-                    held_until_, volunteers_, granted_until_);
+                    held_until_, volunteers_, granted_until_, has_failed_);
   }
 
   /// This machine's last write. It is kept until a read confirms it or shows that another write
@@ -186,6 +188,7 @@ class LeaseElector {
   Settings settings_;
   bool wants_lease_ = true;
   bool volunteers_ = true;
+  bool has_failed_ = false;
   std::string sought_successor_;
   /// The nonce of the last write by which this machine asked for a successor.
   std::uint64_t handover_nonce_ = 0;

@@ -34,7 +34,8 @@ struct LeaseRecord {
   Duration ttl{0};
   /// A fresh random number for each write, so that no two records are identical.
   std::uint64_t nonce = 0;
-  /// A request for a handover: the name of the machine that should take over, or `any_machine`.
+  /// A request for a handover: the name of the machine that should take over, `any_machine` or
+  /// `unfailed_machine`.
   /// Empty: no handover is requested.
   std::string handover_to{};
   /// The successor: the runner process (see runner_name()) that gets the record when the holder
@@ -50,6 +51,8 @@ struct LeaseRecord {
 };
 
 inline constexpr std::string_view any_machine = "any";
+/// Asks for any machine on which the work has not recently failed.
+inline constexpr std::string_view unfailed_machine = "any-unfailed";
 /// The LeaseRecord::end_reason after a takeover: the previous holder did not release the record,
 /// and its lease expired.
 inline constexpr std::string_view reason_expired = "was-silent";

@@ -37,10 +37,14 @@ class RunDirectory {
   static constexpr std::string_view unit_failure = "unit-failure";
   /// The subdirectory with the markers of oneshot units.
   static constexpr std::string_view oneshots = "oneshot";
+  /// The subdirectory with a file for each unit whose drop-in must have GuessMainPID=yes.
+  static constexpr std::string_view daemons = "daemon";
   /// The socket on which the runner tells the guard whether its units can start.
   static constexpr std::string_view start_socket = "start.sock";
   /// The socket on which the runner learns whether all its units are active.
   static constexpr std::string_view active_socket = "active.sock";
+  /// The socket on which it learns of `unit_failure` while the unit is still being stopped.
+  static constexpr std::string_view failure_socket = "failed.sock";
 
   /// The error names the file and the cause.
   using Result = std::expected<void, std::string>;

@@ -26,6 +26,32 @@ std::string ActiveSocket::listen() {
   return {};
 }
 
+UnitNews::UnitNews(net::Loop& loop, const Settings& settings,
+                   std::optional<supervise::SupervisorDriver>& driver,
+                   const std::function<void()>& on_change)
+    : driver_{driver},
+      active_{loop, settings.active_socket,
+              [this, on_change] {
+                if (active_.is_active()) failure_.clear();
+                driver_->reconcile();
+                on_change();
+              }},
+      failed_{loop, settings.failure_socket,
+              [this, &settings, on_change] {
+                if (!failed_.is_active()) return;
+                failure_ = settings.workload->read_unit_failure();
+                failed_run_ = start_count();
+                driver_->reconcile();
+                on_change();
+              }},
+      is_listening_{active_.listen().empty()} {
+  static_cast<void>(failed_.listen());
+}
+
+std::uint64_t UnitNews::start_count() const {
+  return driver_->supervisor().service().counts().starts;
+}
+
 Descriptor announce_active(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;

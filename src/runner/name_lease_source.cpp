@@ -240,7 +240,8 @@ void NameLeaseSource::send(const Turn::Effects& effects) {
       if (!has_lease()) request_or_decline();
       break;
     case offer:
-      lease_state_.set_state(names::ClaimState::leaves);
+      // `runs` with `failed` yields only to a spare without `failed` (docs/protocol.md, rule N9).
+      if (takers_ == Takers::any) lease_state_.set_state(names::ClaimState::leaves);
       send_request();
       await_successor(offer_timeout(promise()));
       break;
@@ -321,7 +322,8 @@ void NameLeaseSource::report(const names::Report& report) {
 }
 
 bool NameLeaseSource::has_failed(Instant now) const {
-  return has_lease() ? turn_.is_failing() : now < failed_until_;
+  if (!has_lease()) return now < failed_until_;
+  return turn_.is_failing() || (turn_.has_offer() && takers_ == Takers::unfailed);
 }
 
 /// The release can be sent before this call, and a waiting runner does not poll.

@@ -17,9 +17,12 @@ bool RunnerLeaseSource::try_begin_work() {
   return turn_.is_working();
 }
 
-void RunnerLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
+void RunnerLeaseSource::pass_on(ReleaseReason why, Takers takers, OnOfferResult on_answer) {
   if (!on_answer) return perform(turn_.give_back(net::Loop::now(), why));
-  if (!turn_.has_offer()) on_answer_ = std::move(on_answer);
+  if (!turn_.has_offer()) {
+    on_answer_ = std::move(on_answer);
+    takers_ = takers;
+  }
   perform(turn_.offer(net::Loop::now(), why));
 }
 

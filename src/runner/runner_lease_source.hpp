@@ -122,7 +122,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] bool try_begin_work() final;
   void on_work_ended(bool ok) final { perform(turn_.on_work_ended(net::Loop::now(), ok)); }
   void stand_aside(Instant until) final { perform(turn_.stand_aside(until)); }
-  void give_back(ReleaseReason why, OnOfferResult on_answer) final;
+  void pass_on(ReleaseReason why, Takers takers, OnOfferResult on_answer) final;
 
  protected:
   /// Passes `effects.request` on to the node or the store.
@@ -147,6 +147,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   Listener listener_;
   Turn turn_;
   Standing standing_;
+  Takers takers_ = Takers::any;  ///< Who can accept the latest offer.
 
  private:
   void arm_turn_timer();

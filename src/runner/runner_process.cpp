@@ -152,8 +152,7 @@ void RunnerProcess::start_components() {
     }
   }
   if (!settings_.active_socket.empty()) {
-    active_socket_.emplace(loop_, settings_.active_socket, [this] { on_state_changed(); });
-    if (!active_socket_->listen().empty()) active_socket_.reset();  // Rely on the command instead.
+    unit_news_.emplace(loop_, settings_, driver_, [this] { on_state_changed(); });
   }
   if (settings_.ready) {
     const auto on_dead = [this] {
@@ -194,7 +193,8 @@ void RunnerProcess::start_components() {
                             if (lease_source_->has_lease()) return publish_soon();
                             on_state_changed();
                           },
-                      .vip_refusal = [this] { return lease_source_->standing().vip_refusal; }});
+                      .vip_refusal = [this] { return lease_source_->standing().vip_refusal; },
+                      .waits_for_unit = [this] { return unit_news_ && unit_news_->is_waiting(); }});
   driver_->start();
   if (settings_.workload->has_explicit_delay() && directory_->has_unconfirmed_stop())
     inherit_unconfirmed_stop();
@@ -477,7 +477,7 @@ RunnerFacts RunnerProcess::facts() const {
           .ready_check = ready_check_,
           .waits_for_library = library_ && !library_->has_program(),
           .library_wants_delay = library_ && library_->wants_delay(),
-          .waits_for_unit = active_socket_ && !active_socket_->is_active(),
+          .units = unit_news_,
           .is_stopping = is_stopping_};
 }
 

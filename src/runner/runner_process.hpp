@@ -94,7 +94,7 @@ class RunnerProcess {
   std::optional<LibraryChannel> library_;  ///< Set if the command uses the library under --warm.
   std::optional<supervise::SupervisorDriver> driver_;  ///< None until `directory_` is locked.
   std::optional<StartSocket> start_socket_;            ///< Set if the command is a systemd unit.
-  std::optional<ActiveSocket> active_socket_;          ///< Set if the command is a systemd unit.
+  std::optional<UnitNews> unit_news_;                  ///< Set if the command is a systemd unit.
   std::optional<ReadyCheck> ready_check_;              ///< Set if the service has --ready.
   std::optional<ProbeServer> probes_;                  ///< Set if the runner has --probe-port.
   std::optional<ScheduledJob> job_;                    ///< Set for `only --job`.

@@ -46,9 +46,7 @@ std::string no_program_text(const RunnerFacts& facts) {
 }
 
 std::string late_crash_text(const RunnerFacts& facts, Instant now) {
-  const auto& store = facts.settings.external_store;
-  return facts.driver.supervisor().service().late_crash_text(
-      now, " --name " + facts.settings.name + (store ? " --elector " + store->location : ""));
+  return facts.driver.supervisor().service().late_crash_text(now);
 }
 
 /// Why this machine might be unable to run the service, as a sentence. Empty: no known reason.
@@ -108,8 +106,11 @@ supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   if (lease && lease->revocation && !facts.driver.supervisor().service().is_active())
     return {stopping};
   supervise::Condition it = facts.driver.supervisor().condition(now);
+  const bool is_following = facts.units && facts.driver.supervisor().service().is_command_running();
+  if (it.state != stopping && is_following && !facts.units->failure().empty())
+    return {failing, facts.units->failure()};
   if (it.state == running && !is_program_working(facts)) return {starting};
-  if (it.state == running && facts.waits_for_unit)
+  if (it.state == running && facts.units && facts.units->is_waiting())
     it = {starting, facts.settings.workload->unit + " is not active yet"};
   // The node shows the trouble only if there is no other reason, and a slow start would hide it.
   std::string crashes = late_crash_text(facts, now);

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "names/runner_protocol.hpp"
+#include "runner/active_socket.hpp"
 #include "runner/probe_server.hpp"
 #include "runner/ready_check.hpp"
 #include "runner/runner_lease_source.hpp"
@@ -21,10 +22,10 @@ struct RunnerFacts {
   const supervise::SupervisorDriver& driver;
   const UnitProblems& unit;
   const std::optional<ReadyCheck>& ready_check;  ///< None: the service has no --ready.
-  bool waits_for_library = false;    ///< The --warm command has not called ddg_join() yet.
-  bool library_wants_delay = false;  ///< The --warm command has asked for a takeover delay.
-  bool waits_for_unit = false;       ///< The service has UNIT=, and that unit is not active yet.
-  bool is_stopping = false;          ///< The runner is about to exit.
+  bool waits_for_library = false;        ///< The --warm command has not called ddg_join() yet.
+  bool library_wants_delay = false;      ///< The --warm command has asked for a takeover delay.
+  const std::optional<UnitNews>& units;  ///< None: the service has no UNIT=.
+  bool is_stopping = false;              ///< The runner is about to exit.
 };
 
 /// A warning that the service gets less time to stop than DUCK_GRACE or its program asks for.

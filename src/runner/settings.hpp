@@ -102,6 +102,7 @@ struct Settings {
   std::optional<Schedule> schedule{};    ///< None: the runner is for a service.
   std::string start_socket{};   ///< The path of the StartSocket, for a unit. Empty: there is none.
   std::string active_socket{};  ///< The path of the ActiveSocket, for a unit. Empty: there is none.
+  std::string failure_socket{};  ///< The same, for the news that a unit has failed.
   /// Returns the unit's current problems. It must not block. Empty: there is no unit.
   std::function<UnitProblems()> unit_problems{};
   /// Returns a warning if the service file has changed. It can block, and is called in a thread

@@ -107,6 +107,7 @@ void StoreLeaseSource::on_read(bool has_response) {
   has_response_ = has_response;
   inherit_hold();
   if (!is_any_successor_sought()) elector_->set_volunteers(true);
+  elector_->set_has_failed(net::Loop::now() < failed_until_);
   if (store_->refusal().empty()) {
     standing_.refused_since.reset();
   } else if (!standing_.refused_since) {
@@ -153,7 +154,8 @@ Duration StoreLeaseSource::release_timeout() const {
 
 /// While the work is failing, the record keeps asking for a successor. The record has no room to
 /// list the machines that have failed, so any machine that is not standing aside can respond.
-void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
+void StoreLeaseSource::set_failures(bool is_failing, Instant failed_until) {
+  failed_until_ = failed_until;
   const bool begins = is_failing && !turn_.is_failing();
   const bool ends = !is_failing && turn_.is_failing();
   turn_.set_failing(is_failing);
@@ -165,7 +167,32 @@ void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
 bool StoreLeaseSource::is_any_successor_sought() const {
   if (!elector_ || !elector_->last_read()) return false;
   const auto& record = elector_->last_read()->record;
-  return record && record->handover_to == elector::any_machine;
+  return record && (record->handover_to == elector::any_machine ||
+                    record->handover_to == elector::unfailed_machine);
+}
+
+/// The first spare to respond wins. If the work has failed on the previous holder too, the machines
+/// on which it has not are therefore asked first.
+void StoreLeaseSource::begin_offer() {
+  const auto& record = elector_->last_read()->record;
+  const auto has_ended_by = [&](ReleaseReason why) {
+    return record && record->end_reason == elector::sanitised(why_over(why, settings_));
+  };
+  const bool asks_twice =
+      takers_ == Takers::any && !turn_.is_failing() && !turn_.has_offer(ReleaseReason::handover) &&
+      (has_ended_by(ReleaseReason::command_failed) || has_ended_by(ReleaseReason::unhealthy));
+  const bool is_choosy = asks_twice || takers_ == Takers::unfailed;
+  elector_->seek_successor(is_choosy ? elector::unfailed_machine : elector::any_machine);
+  offer_timer_.cancel();
+  if (!asks_twice) return;
+  const Duration timeout = std::min(elector::successor_timeout, store_settings_.ttl);
+  await_successor(2 * timeout);
+  offer_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
+    // The offer might be over, or an operator might have named a successor.
+    if (elector_->sought_successor() != elector::unfailed_machine) return;
+    elector_->seek_successor(elector::any_machine);
+    poller_->poll_now();
+  });
 }
 
 /// The record does not say who has asked for a successor. A request that is already there comes
@@ -189,7 +216,7 @@ void StoreLeaseSource::send(const Turn::Effects& effects) {
       reconcile();
       break;
     case offer:
-      elector_->seek_successor(elector::any_machine);
+      begin_offer();
       poller_->poll_now();
       break;
     case keep:

@@ -50,6 +50,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   void reconcile();
   void on_read(bool has_response);
   void inherit_hold();
+  void begin_offer();
   [[nodiscard]] bool is_any_successor_sought() const;
   [[nodiscard]] bool has_open_grant() const;
 
@@ -64,6 +65,8 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   bool has_response_ = false;             ///< The last read returned the record.
   bool has_inherited_hold_ = false;  ///< inherit_hold() has found the previous runner's record.
   net::Timer timer_;                 ///< Fires when this machine stops standing aside.
+  Instant failed_until_;             ///< See set_failures().
+  net::Timer offer_timer_;           ///< Extends an offer to all machines.
   net::Timer dampen_timer_;          ///< Ends the wait of dampen_until().
 };
 

@@ -9,6 +9,7 @@
 #include <functional>
 #include <utility>
 
+#include "systemd/daemon_status.hpp"
 #include "systemd/systemd.hpp"
 
 namespace duckduckgoose::systemd {
@@ -81,6 +82,12 @@ std::string overridden(const UnitProperties& unit, std::string_view risk, std::s
 
 }  // namespace
 
+/// With RemainAfterExit=yes, the death of a main process would skip ExecStop=, and so block the
+/// service.
+bool needs_main_pid(const UnitProperties& unit) {
+  return !init_script_of(unit).empty() && !is_oneshot(unit);
+}
+
 std::vector<std::string> guard_arguments(const std::string& name) {
   return {"only", "-E", "1", "--name", name, "--", "true", std::string{guard_mark}};
 }
@@ -99,7 +106,7 @@ std::string drop_in_name(std::string_view name) {
 /// - The runner restarts the unit itself, so that it can count failures and back off.
 /// - With SendSIGKILL=no, systemd refuses to restart a oneshot unit that has leftover processes.
 std::string drop_in_text(const std::string& program, const std::string& name,
-                         std::span<const std::string> earlier_units, bool is_oneshot) {
+                         std::span<const std::string> earlier_units, UnitKind kind) {
   std::string text = "[Unit]\n";
   for (const std::string& it : earlier_units) text += "After=" + it + "\n";
   text +=
@@ -107,7 +114,8 @@ std::string drop_in_text(const std::string& program, const std::string& name,
       "RefuseManualStart=no\nRefuseManualStop=no\nStopWhenUnneeded=no\n"
       "[Service]\nRestart=no\nRestartForceExitStatus=\n";
   text += "ExecCondition=" + command_line(program, guard_arguments(name)) + "\n";
-  if (!is_oneshot) return text;
+  if (kind == UnitKind::daemon) text += "GuessMainPID=yes\n";
+  if (kind != UnitKind::oneshot) return text;
   return text + fmt::format("SendSIGKILL=yes\nExecStop={0}\nExecStopPost={0}\n",
                             command_line(program, recorder_arguments()));
 }
@@ -151,8 +159,13 @@ bool has_recorder(const UnitProperties& unit) {
 }
 
 bool has_stop_command(const UnitProperties& unit) {
-  return property_of(unit, "LoadState") == "loaded" &&
-         !std::ranges::all_of(commands_of(unit, "ExecStop"), is_recorder);
+  return property_of(unit, "LoadState") == "loaded" && !own_stop_commands(unit).empty();
+}
+
+std::vector<ExecCommand> own_stop_commands(const UnitProperties& unit) {
+  auto commands = commands_of(unit, "ExecStop");
+  std::erase_if(commands, is_recorder);
+  return commands;
 }
 
 std::string why_guard_is_inactive(const UnitProperties& unit) {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "systemd/unit_properties.hpp"
+#include "systemd/systemd.hpp"
 
 /// Our drop-in file for a managed unit, and how it interacts with the unit's own settings. It adds:
 ///
@@ -18,6 +18,17 @@
 /// while systemd keeps the file. Nothing here performs I/O.
 namespace duckduckgoose::systemd {
 
+/// What a unit needs in its drop-in, beyond the guard.
+enum class UnitKind : std::uint8_t {
+  ordinary,
+  oneshot,  ///< See Unit::is_oneshot. It needs the recorder.
+  daemon,   ///< See needs_main_pid().
+};
+
+/// True for an init script whose unit ends with its daemon. Unless systemd guesses the daemon's
+/// PID, it reports a crash as a success.
+[[nodiscard]] bool needs_main_pid(const UnitProperties& unit);
+
 /// The guard's arguments for the service `name`.
 [[nodiscard]] std::vector<std::string> guard_arguments(const std::string& name);
 [[nodiscard]] std::vector<std::string> recorder_arguments();
@@ -26,7 +37,7 @@ namespace duckduckgoose::systemd {
 [[nodiscard]] std::string drop_in_name(std::string_view name);
 /// The contents of the drop-in. The unit starts after `earlier_units`.
 [[nodiscard]] std::string drop_in_text(const std::string& program, const std::string& name,
-                                       std::span<const std::string> earlier_units, bool is_oneshot);
+                                       std::span<const std::string> earlier_units, UnitKind kind);
 
 /// The paths of our drop-in files that systemd has read for this unit.
 [[nodiscard]] std::vector<std::string> drop_in_paths(const UnitProperties& unit);
@@ -46,6 +57,8 @@ namespace duckduckgoose::systemd {
 [[nodiscard]] bool has_recorder(const UnitProperties& unit);
 /// False if the unit has no ExecStop= of its own, for example after it was masked or deleted.
 [[nodiscard]] bool has_stop_command(const UnitProperties& unit);
+/// The unit's ExecStop= commands, without the recorder.
+[[nodiscard]] std::vector<ExecCommand> own_stop_commands(const UnitProperties& unit);
 
 /// Explains why the guard is not in effect although its file is loaded, and how to fix that. Empty:
 /// it is in effect.

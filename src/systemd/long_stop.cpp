@@ -7,6 +7,7 @@
 
 #include "config/text.hpp"
 #include "os/text_file.hpp"
+#include "systemd/daemon_status.hpp"
 #include "systemd/systemd.hpp"
 #include "systemd/unit.hpp"
 #include "wire/input.hpp"
@@ -32,7 +33,7 @@ bool sets_own_stop_timeout(const std::string& path) {
 /// minutes, and an administrator can raise the default for all units.
 bool asks_for_long_stop(const UnitProperties& unit) {
   return parse_stop_timeout(property_of(unit, "TimeoutStopUSec")) > std::chrono::seconds{90} &&
-         !property_of(unit, "SourcePath").contains("/init.d/") &&
+         init_script_of(unit).empty() &&
          std::ranges::any_of(list_items(unit, {"FragmentPath", "DropInPaths"}),
                              sets_own_stop_timeout);
 }

@@ -32,8 +32,8 @@ int milliseconds_until(Instant end) {
 
 /// The child gets its own process group, so that the SIGTERM for the service's command does not
 /// abort a request. None: it could not be started, and errno says why.
-std::optional<pid_t> spawn(const std::vector<std::string>& argv, const Descriptor& output,
-                           ErrorOutput errors) {
+std::optional<pid_t> spawn(const std::vector<std::string>& argv, char* const* environment,
+                           const Descriptor& output, ErrorOutput errors) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   posix_spawn_file_actions_adddup2(&files, output.get(), STDOUT_FILENO);
@@ -50,7 +50,7 @@ std::optional<pid_t> spawn(const std::vector<std::string>& argv, const Descripto
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
   pid_t child = 0;
   const int error = posix_spawnp(&child, argv.front().c_str(), &files, &attributes,
-                                 os::to_exec_array(argv).data(), environ);
+                                 os::to_exec_array(argv).data(), environment);
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   errno = error;
@@ -72,18 +72,17 @@ bool read_all(const Descriptor& pipe, Instant end, std::string& text) {
   return false;
 }
 
-}  // namespace
-
-SystemctlResult systemctl(std::vector<std::string> args, int seconds, ErrorOutput errors) {
+SystemctlResult run_and_wait(const std::vector<std::string>& args, char* const* environment,
+                             int seconds, ErrorOutput errors) {
   const Instant end = os::now() + std::chrono::seconds{seconds};
-  args.insert(args.begin(), "systemctl");
   std::array ends{-1, -1};
   const bool has_pipe = pipe2(ends.data(), O_CLOEXEC) == 0;
   const Descriptor pipe{ends[0]};
-  const auto child = has_pipe ? spawn(args, Descriptor{ends[1]}, errors) : std::nullopt;
+  const auto child =
+      has_pipe ? spawn(args, environment, Descriptor{ends[1]}, errors) : std::nullopt;
   SystemctlResult reply;
   if (!child) {
-    const std::string why = os::last_error("running systemctl");
+    const std::string why = os::last_error("running " + args.front());
     if (errors == ErrorOutput::captured) reply.output = why;
     if (errors == ErrorOutput::inherited) os::print_error(why);
     return reply;
@@ -98,7 +97,20 @@ SystemctlResult systemctl(std::vector<std::string> args, int seconds, ErrorOutpu
   reply.is_ok = has_finished && status == 0;
   reply.has_timed_out = !has_finished && os::now() >= end;
   reply.was_interrupted = WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM;
+  if (has_finished && WIFEXITED(status)) reply.exit_code = WEXITSTATUS(status);
   return reply;
+}
+
+}  // namespace
+
+SystemctlResult systemctl(std::vector<std::string> args, int seconds, ErrorOutput errors) {
+  args.insert(args.begin(), "systemctl");
+  return run_and_wait(args, environ, seconds, errors);
+}
+
+SystemctlResult run_program(const std::vector<std::string>& argv,
+                            const std::vector<std::string>& environment, int seconds) {
+  return run_and_wait(argv, os::to_exec_array(environment).data(), seconds, ErrorOutput::captured);
 }
 
 }  // namespace duckduckgoose::systemd

@@ -121,7 +121,7 @@ bool is_own_unit(const std::string& id) {
 std::optional<UnitProperties> query_own_unit(int attempts) {
   const config::Environment environment = config::Environment::from_process();
   if (!environment.has("INVOCATION_ID")) return std::nullopt;
-  std::string path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+  std::string path{standard_path};
   if (const auto own = environment.find("PATH"); own && !own->empty()) path += ":" + *own;
   clearenv();                       // NOLINT(concurrency-mt-unsafe): there is only one thread
   setenv("PATH", path.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
@@ -160,13 +160,13 @@ JobResult queue_job(std::span<const std::string> job, const std::string& unit) {
 }
 
 /// `systemctl show` prints only the job's number. Each line of the list is "JOB UNIT TYPE STATE".
-bool has_restart_job(const UnitProperties& unit) {
-  if (!unit.contains("Job")) return false;
+std::string job_of(const UnitProperties& unit) {
+  if (!unit.contains("Job")) return {};
   std::istringstream jobs{systemctl({"list-jobs", "--no-legend", "--full"}).output};
   for (std::string number, id, type, state; jobs >> number >> id >> type >> state;) {
-    if (number == property_of(unit, "Job")) return type == "restart";
+    if (number == property_of(unit, "Job")) return type.append(" ").append(state);
   }
-  return false;
+  return {};
 }
 
 std::optional<UnitProperties> query_unit(const std::string& unit, int seconds) {

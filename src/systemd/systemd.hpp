@@ -76,9 +76,9 @@ enum class JobResult : std::uint8_t { queued, refused, timed_out };
 /// that fails.
 JobResult queue_job(std::span<const std::string> job, const std::string& unit);
 
-/// True if systemd reports that the unit's job is a restart. That job becomes a start job once the
-/// unit has stopped.
-[[nodiscard]] bool has_restart_job(const UnitProperties& unit);
+/// The type and state of the unit's job, such as "start running". A restart becomes a start job
+/// once the unit has stopped. Empty: there is none, or systemd is not responding.
+[[nodiscard]] std::string job_of(const UnitProperties& unit);
 
 /// Fetches a unit's properties. None: systemd is not responding.
 [[nodiscard]] std::optional<UnitProperties> query_unit(const std::string& unit,

@@ -118,7 +118,7 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
   const Duration uptime = systemd_uptime();
   for (std::size_t i = 0; i < units.size(); ++i) {
     const auto cgroup = os::Cgroup::at(units[i].cgroup);
-    auto& [properties, report, processes, min_pause] = all[i];
+    auto& [properties, report, processes, min_pause, job] = all[i];
     properties = std::move((*states)[i]);
     const UnitReport before = std::exchange(report, report_of(properties, uptime));
     report.has_processes = before.has_processes || !cgroup.is_empty();

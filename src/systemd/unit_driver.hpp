@@ -23,6 +23,7 @@ struct PolledUnit {
   /// later is not listed, so it cannot be mistaken for a leftover process.
   std::vector<pid_t> processes;
   Duration min_pause{};  ///< See min_pause_after().
+  std::string job{};     ///< The result of job_of(), for a unit that `unit follow` finds stopping.
 };
 
 /// True if the process belongs to the command that systemd is running for the unit, such as its

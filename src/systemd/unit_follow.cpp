@@ -16,7 +16,9 @@
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
 #include "os/run_directory.hpp"
+#include "os/run_result.hpp"
 #include "runner/active_socket.hpp"
+#include "systemd/daemon_status.hpp"
 #include "systemd/drop_in.hpp"
 #include "systemd/stop_budget.hpp"
 #include "systemd/stop_signals.hpp"
@@ -74,7 +76,8 @@ class UnitFollower {
         units_{units},
         signals_{std::move(signals)},
         times_{name_},
-        group_{plans_for(units, times_), times_.stop_timeout()} {}
+        group_{plans_for(units, times_), times_.stop_timeout()},
+        daemons_(units.size()) {}
 
   int run() {
     // Thaw them all up front, because a unit might pull in a later one.
@@ -92,6 +95,7 @@ class UnitFollower {
           break;
       }
       const bool has_answer = poll();
+      if (has_answer) check_daemons();
       if (has_new_sigterm()) continue;  // the signal hits systemctl too
       if (!has_answer && !might_have_work()) return report_unresponsive_systemd();
       if (has_answer) can_continue = step();
@@ -141,11 +145,41 @@ class UnitFollower {
     polled_ = *std::move(polled);
     signals_->on_poll(polled_);
     for (PolledUnit& it : polled_) {
-      it.report.is_restarting = has_sigterm == 0 &&
-                                it.report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
-                                has_restart_job(it.properties);
+      if (has_sigterm == 0 && it.report.is(UnitPhase::terminating, UnitPhase::cleaning_up))
+        it.job = job_of(it.properties);
+      it.report.is_restarting = it.job.starts_with("restart");
     }
     return true;
+  }
+
+  /// Scripts are asked as soon as their units are active, because a daemon can die right away.
+  void check_daemons() {
+    const DaemonStatus::Probes probes{is_daemon_running, os::is_alive};
+    for (std::size_t i = 0; i < units_.size() && has_sigterm == 0 && !group_.is_stopping(); ++i) {
+      const PolledUnit& it = polled_[i];
+      if (!daemons_[i].has_died(os::now(), it.properties, it.processes, probes)) continue;
+      if (!group_.is_running()) continue;
+      with_dead_daemon_ = i;
+      backoff_ = unit_backoff_min;
+      report_bad_transitions(group_.on_daemon_died().transitions);
+    }
+  }
+
+  /// Tells the runner of a failure immediately, because the unit's other processes can take
+  /// minutes to stop.
+  void announce_failure() {
+    if (group_.is_running()) failed_.close();
+    if (failed_.is_open() || group_.is_leaving() || group_.has_ended()) return;
+    for (std::size_t i = 0; i < units_.size(); ++i) {
+      const bool has_failed =
+          with_dead_daemon_ == i || has_failed_unasked(polled_[i].properties, polled_[i].job);
+      if (!has_failed || !group_.was_start_queued(i)) continue;
+      const os::RunDirectory directory{name_};
+      print_if_failed(
+          directory.write(os::RunDirectory::unit_failure, units_[i].name + " " + failure_of(i)));
+      failed_ = runner::announce_active(directory.path(os::RunDirectory::failure_socket));
+      return;
+    }
   }
 
   bool step() {
@@ -156,6 +190,7 @@ class UnitFollower {
     has_run_ = has_run_ || group_.is_running();
     if (has_run_ && !was_stopping && (group_.is_stopping() || group_.has_ended()))
       note_outside_stop();
+    if (effects.job != UnitJob::start) announce_failure();
     for (std::size_t i = 0; i < units_.size(); ++i) {
       if (!group_.awaits_leftovers(i) || !with_leftovers_.insert(i).second) continue;
       config::print_error("waiting for leftover processes in the control group of " +
@@ -255,6 +290,7 @@ class UnitFollower {
   /// Only the guard can distinguish a skipped start from a unit that ran and exited between two
   /// polls.
   [[nodiscard]] std::string failure_of(std::size_t unit) const {
+    if (with_dead_daemon_ == unit) return "lost its daemon, according to its `status` action";
     const UnitProperties& state = polled_[unit].properties;
     const UnitReport& report = polled_[unit].report;
     const bool has_stopped_cleanly = group_.is_leaving() && units_[unit].is_oneshot &&
@@ -287,8 +323,10 @@ class UnitFollower {
       is_only_sigterm = is_only_sigterm && has_failed_by_sigterm(polled_[i].properties);
     }
     TurnLog{name_}.end();
+    if (!has_failed)
+      print_if_failed(os::RunDirectory{name_}.remove(os::RunDirectory::unit_failure));
     if (!has_failed) return exit_code::success;
-    return is_only_sigterm ? exit_code::signalled + SIGTERM : exit_code::try_again;
+    return is_only_sigterm ? os::RunResult::of_signal(SIGTERM).code() : exit_code::try_again;
   }
 
   std::string name_;
@@ -296,10 +334,13 @@ class UnitFollower {
   std::shared_ptr<StopSignals> signals_;
   StopBudget times_;
   UnitGroup group_;
+  std::vector<DaemonStatus> daemons_;  ///< One for each unit.
+  std::optional<std::size_t> with_dead_daemon_;
   std::vector<PolledUnit> polled_;
   std::vector<os::Cgroup> populated_;     ///< The groups that had processes at the last poll.
   std::set<std::size_t> with_leftovers_;  ///< The units whose leftovers have been reported.
   Descriptor active_;     ///< Open while all units are active. See runner::ActiveSocket.
+  Descriptor failed_;     ///< Open once a unit has failed. See announce_failure().
   bool has_run_ = false;  ///< All units have been active.
   Duration backoff_ = unit_backoff_min;
 };

@@ -67,6 +67,12 @@ GroupEffects UnitGroup::on_start_refused(std::size_t unit) {
   return out;
 }
 
+GroupEffects UnitGroup::on_daemon_died() {
+  GroupEffects out;
+  state_.set(State::stopping, out.transitions);
+  return out;
+}
+
 /// If the service stays on this machine, its restart does not wait for leftover processes.
 bool UnitGroup::observe(Instant now, Member& unit, const UnitReport& report) const {
   unit.has_leftovers = unit.is_oneshot && is_leaving_ && report.has_leftovers();

@@ -60,6 +60,8 @@ class UnitGroup {
   [[nodiscard]] GroupEffects leave(Instant next_unit_at);
   /// Called when systemd refuses this unit's start job.
   [[nodiscard]] GroupEffects on_start_refused(std::size_t unit);
+  /// Called when the daemon of a unit has died, although systemd reports the unit as active.
+  [[nodiscard]] GroupEffects on_daemon_died();
 
   [[nodiscard]] bool is_running() const { return state_.is(State::running); }
   [[nodiscard]] bool is_stopping() const { return state_.is(State::stopping); }

@@ -23,11 +23,13 @@
 #include "os/diagnostics.hpp"
 #include "os/exit_code.hpp"
 #include "os/process/cgroup.hpp"
+#include "os/process/program.hpp"
 #include "os/run_directory.hpp"
 #include "os/runner_unit.hpp"
 #include "runner/start_socket.hpp"
 #include "systemd/drop_in.hpp"
 #include "systemd/oneshot_marker.hpp"
+#include "systemd/skipped_stop.hpp"
 #include "systemd/turn_log.hpp"
 #include "systemd/unit.hpp"
 #include "systemd/unit_record.hpp"
@@ -107,6 +109,16 @@ int refuse_in(const std::optional<UnitProperties>& unit, bool must_fail) {
   return exit ? exit->number : exit_code::no;
 }
 
+std::string daemon_marker(const std::string& unit) {
+  return fmt::format("{}/{}", os::RunDirectory::daemons, unit);
+}
+
+/// A generator cannot ask systemd about a unit, so it relies on the runner's markers.
+UnitKind marked_kind(const std::string& name, const std::string& unit) {
+  if (OneshotMarker{name, unit}.exists()) return UnitKind::oneshot;
+  return os::RunDirectory{name}.has(daemon_marker(unit)) ? UnitKind::daemon : UnitKind::ordinary;
+}
+
 /// Returns false if the file could not be written. The file is then removed, because the runner
 /// would mistake a partial file for a complete one.
 bool write_drop_in(const std::filesystem::path& path, const std::string& name,
@@ -172,9 +184,12 @@ int record_stop() {
   const auto write = [&markers](OneshotState record) {
     for (const OneshotMarker& it : markers) it.write(record);
   };
+  std::vector<std::string> environment = os::environment_with({});  // The next call resets it.
   const auto unit = query_own_unit(recorder_attempts);
-  const StopVerdict proof =
+  StopVerdict proof =
       unit ? judge_stop(*unit) : StopVerdict{.problem = "systemd is not responding"};
+  if (unit && !proof.is_proven && run_skipped_stop(*unit, std::move(environment)))
+    proof = {.is_proven = true};
   if (proof.is_proven) write(OneshotState::stopped);
   if (proof.problem.empty()) return exit_code::success;
   // A skipped start always leaves the unit inactive, which would look like a lifted block.
@@ -235,15 +250,21 @@ std::string why_unit_is_shared(const UnitProperties& unit, const std::string& na
   return {};
 }
 
+os::RunDirectory::Result mark_daemon(const std::string& name, const std::string& unit,
+                                     bool is_daemon) {
+  const os::RunDirectory directory{name};
+  return is_daemon ? directory.write(daemon_marker(unit), "")
+                   : directory.remove(daemon_marker(unit));
+}
+
 bool write_drop_ins(const std::filesystem::path& directory, const std::string& name,
                     std::span<const std::string> units, const std::string& origin, bool in_order) {
   bool are_written = true;
   for (std::size_t i = 0; i < units.size(); ++i) {
     const auto path = directory / (units[i] + ".d") / drop_in_name(name);
-    // A generator cannot ask systemd for the unit's type, so it relies on the runner's marker.
     const std::string text =
         drop_in_text(config::executable_path(), name, units.first(in_order ? i : 0),
-                     OneshotMarker{name, units[i]}.exists());
+                     marked_kind(name, units[i]));
     const std::string file = fmt::format("# Generated from {}\n{}", origin, text);
     are_written = write_drop_in(path, name, file) && are_written;
   }

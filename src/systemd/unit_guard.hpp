@@ -35,6 +35,10 @@ namespace duckduckgoose::systemd {
 [[nodiscard]] std::string why_unit_is_shared(const UnitProperties& unit, const std::string& name,
                                              int seconds);
 
+/// Tells the generator whether the `unit` of the service `name` is a UnitKind::daemon.
+[[nodiscard]] os::RunDirectory::Result mark_daemon(const std::string& name, const std::string& unit,
+                                                   bool is_daemon);
+
 /// Writes the drop-in file for each of the `units` of `name` into the unit directory `directory`.
 /// `origin` becomes a comment that names their source. If `in_order` is set, each unit is ordered
 /// after the earlier ones. False: a file could not be written, and the reason was printed.

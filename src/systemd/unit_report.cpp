@@ -3,7 +3,7 @@
 #include <csignal>
 #include <string>
 
-#include "os/exit_code.hpp"
+#include "os/run_result.hpp"
 #include "systemd/drop_in.hpp"
 #include "systemd/systemd.hpp"
 
@@ -45,7 +45,19 @@ std::string describe_result(const UnitProperties& unit) {
 
 bool has_failed_by_sigterm(const UnitProperties& unit) {
   const bool has_exited = property_of(unit, "Result") == "exit-code";
-  return fatal_status_of(unit) == (has_exited ? exit_code::signalled + SIGTERM : SIGTERM);
+  const auto status = static_cast<int>(fatal_status_of(unit));
+  return (has_exited ? os::RunResult{status} : os::RunResult::of_signal(status))
+      .is(os::RunResult::Kind::terminated);
+}
+
+/// Until a queued start has begun, Result= is still that of the previous run.
+bool has_failed_unasked(const UnitProperties& unit, std::string_view job) {
+  using enum UnitPhase;
+  const UnitReport report = report_of(unit);
+  const std::string result = property_of(unit, "Result");
+  const bool is_ending = report.is(stopping, terminating, cleaning_up);
+  return (report.has_job ? is_ending && job == "start running" : is_ending || report.is(failed)) &&
+         result != "success" && result != "exec-condition" && !has_failed_by_sigterm(unit);
 }
 
 UnitReport report_of(const UnitProperties& unit, Duration uptime) {

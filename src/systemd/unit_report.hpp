@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/types.hpp"
 #include "systemd/unit_properties.hpp"
@@ -83,6 +84,10 @@ struct UnitReport {
 /// True if the unit has failed only in that SIGTERM ended its main process. A JVM then exits with
 /// 143.
 [[nodiscard]] bool has_failed_by_sigterm(const UnitProperties& unit);
+
+/// True if the unit has failed, and not by SIGTERM or in a stop or restart that someone has
+/// requested. Its processes might still be running. `job` is the result of job_of().
+[[nodiscard]] bool has_failed_unasked(const UnitProperties& unit, std::string_view job);
 
 /// The record that a oneshot unit must have after this report. The guard and the recorder normally
 /// update the record, but not when a block is lifted or the unit has lost our drop-in.

@@ -132,6 +132,7 @@ void add_units(std::span<const Unit> units, const config::Values& values,
   const os::RunDirectory directory{runner.name};
   runner.start_socket = directory.path(os::RunDirectory::start_socket);
   runner.active_socket = directory.path(os::RunDirectory::active_socket);
+  runner.failure_socket = directory.path(os::RunDirectory::failure_socket);
   settings.read_unit_failure = [directory] {
     return directory.read(os::RunDirectory::unit_failure);
   };

@@ -41,6 +41,8 @@ KillMode=process
 ExecStart=/sbin/start-stop-daemon -Sbm --pidfile /run/%N.pid --startas /usr/local/bin/work %N daemon
 ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 """
+# The only action of the init script that is not in the unit itself.
+STATUS_ACTION = "#!/bin/sh\n/sbin/start-stop-daemon --status --pidfile /run/${0##*/}.pid\n"
 ONESHOT_SECTION = "Oneshot and RemainAfterExit units"
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
 # While its hold file exists, this systemctl is as slow as systemd with several reloads queued.
@@ -69,6 +71,15 @@ UNITS = {
     "ExecStart=systemd-run --collect --unit=escapee work escaped daemon\n",
     "jailed": DAEMON + "RootDirectory=/srv\nBindPaths=/usr /lib -/lib64 /bin /shared\n",
     "crashed": INIT_SCRIPT, "checked": INIT_SCRIPT,
+    "asked": INIT_SCRIPT + "[Unit]\nSourcePath=/etc/init.d/asked\n",
+    "guessed": INIT_SCRIPT.replace("RemainAfterExit=yes\n", "").replace(
+        "/usr/local/bin/work %N daemon", "/bin/sleep 1000")
+    + "[Unit]\nSourcePath=/etc/init.d/guessed\n",
+    "lingering": "[Service]\nExecStart=sh -c 'work %N daemon & exec sleep 1000'\n",
+    "typo": ONESHOT + "ExecStart=test %H != a\n",
+    "tidy": ONESHOT + "ExecStartPre=false\nExecStopPost=true\n",
+    "overdue": ONESHOT + "TimeoutStartSec=1\n",
+    "unprivileged": ONESHOT + "User=nobody\nExecStartPre=false\n",
     "busy": ONESHOT, "init": INIT_SCRIPT, "masked": ONESHOT,
     "simple": COMPOSE + "ExecStartPre=/usr/local/bin/work %N-setup begin\n",
     "stubborn": INIT_SCRIPT.replace("KillMode=process", "TimeoutStopSec=infinity"),
@@ -281,6 +292,52 @@ class Case:
         self.until_finding("checked.service is active but its control group is empty", "notes")
         self.until_healthy_metric(1)
 
+    def asked(self) -> None:
+        """The init script's `status` action reveals the crash, so the daemon is restarted."""
+        self.a.run("install -D status-action /etc/init.d/asked")
+        self.run_on_a()
+        self.a.run("duckduckgoose wait --name asked --running; kill -KILL $(</run/asked.pid)")
+        self.until_lines(["a begin", "a begin"])
+
+    def guessed(self) -> None:
+        """The crash of an init script's daemon does not count as exit code 0."""
+        self.start("")
+        self.a.run("duckduckgoose wait --name guessed --running; kill -SEGV $(</run/guessed.pid)")
+        self.until_exit("exit code 75")
+
+    def lingering(self) -> None:
+        """The service is `failing` while the crashed daemon's child is still stopping."""
+        self.switch("hold", "end", True)
+        self.run_on_a("")
+        self.a.run("duckduckgoose wait --name lingering --running; "
+                   "systemctl kill --kill-who=main --signal=SEGV lingering")
+        harness.until("the service is failing", lambda: self.status().get("state") == "failing")
+        self.switch("hold", "end", False)
+        self.until_lines(["a begin", "a end", "a begin"])
+
+    def typo(self) -> None:
+        """ExecStop= cleans up after each start that fails half-way, and the service moves."""
+        self.start()
+        harness.until("the service starts on b", lambda: "b begin" in self.lines(),
+                      2 * harness.LIMIT)
+        attempts = len(self.lines()) // 2
+        self.test.assertEqual(self.lines(), ["a begin", "a end"] * attempts + ["b begin"])
+
+    def overdue(self) -> None:
+        """After a start has timed out, another daemon might still be starting the work."""
+        self.switch("hold", "begin", True)
+        self.unprivileged()
+
+    def tidy(self) -> None:
+        """The unit's ExecStopPost= might have removed what ExecStop= needs to find the work."""
+        self.unprivileged()
+
+    def unprivileged(self) -> None:
+        """The recorder runs as root, so it must leave this unit's ExecStop= alone."""
+        self.start()
+        self.until_finding(f"`systemctl reset-failed {self.name}.service`")
+        self.test.assertEqual(self.lines(), [])
+
     def jailed(self) -> None:
         """Following the advice in the error message makes the unit work."""
         code, output = self.test.c.call("duckduckgoose run --name jailed --unit jailed")
@@ -368,6 +425,7 @@ class Oneshot(machines.MachinesTest):
         self.starting = {it: threading.Lock() for it in (self.a, self.b)}
         (self.shared / "package/work").write_text(WORK)
         (self.shared / "package/virsh").write_text(VIRSH)
+        (self.shared / "package/status-action").write_text(STATUS_ACTION)
         (self.shared / "package/slow-systemctl").write_text(SLOW_SYSTEMCTL)
         (self.shared / "package/failing-systemctl").write_text(FAILING_SYSTEMCTL)
         self.a.run("install failing-systemctl /usr/local/bin/systemctl")

@@ -105,8 +105,8 @@ def test_of(mutant, killer, listing):
         return f"{simulator} nodes --from {what} --seeds 1000", "WILL_FAIL TRUE"
     if program == "jobs":
         return f"{simulator} nodes --jobs --from {what} --seeds 1000", "WILL_FAIL TRUE"
-    if program == "stores":
-        return (f"{simulator} stores --from 1 --seeds 3000",
+    if program in ("stores", "placement"):
+        return (f"{simulator} {program} --from 1 --seeds 3000",
                 f'PASS_REGULAR_EXPRESSION "violation of {what}"')
     if program == "search":
         world, _, invariant = what.partition(" ")

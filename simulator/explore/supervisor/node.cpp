@@ -206,7 +206,7 @@ void SupervisedNode::stand_aside(Instant until) {
   step();
 }
 
-void SupervisedNode::give_back(ReleaseReason why, OnOfferResult on_answer) {
+void SupervisedNode::pass_on(ReleaseReason why, Takers /*takers*/, OnOfferResult on_answer) {
   if (!keeps_lease()) return;
   if (setup_.is_alone && net::Loop::now() >= run_->aside_until) {
     if (on_answer) on_answer(false);

@@ -84,7 +84,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   [[nodiscard]] bool try_begin_work() override;
   void on_work_ended(bool ok) override;
   void stand_aside(Instant until) override;
-  void give_back(ReleaseReason why, OnOfferResult on_answer) override;
+  void pass_on(ReleaseReason why, Takers takers, OnOfferResult on_answer) override;
   [[nodiscard]] std::string end_cause(ReleaseReason /*why*/) const override { return {}; }
 
   void step();

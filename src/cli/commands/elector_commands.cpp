@@ -186,7 +186,10 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     if (is_over) {
       return refuse(exit_code::no, "{} did not take over; {} is on {} instead", to, name, machine);
     }
-    if (machine.empty() || !now->record->handover_to.empty() || !now->record->successor.empty()) {
+    // The holder's own request for an unfailed machine can fail where ours would succeed.
+    if (machine.empty() || !now->record->successor.empty() ||
+        (!now->record->handover_to.empty() &&
+         now->record->handover_to != elector::unfailed_machine)) {
       is_asked = true;
       std::this_thread::sleep_for(read_interval);
     } else if (is_asked) {  // the holder found no successor

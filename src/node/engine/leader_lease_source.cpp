@@ -1,13 +1,24 @@
 #include "node/engine/leader_lease_source.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "membership/profile.hpp"
+#include "membership/reconcile.hpp"
 #include "supervise/keeper_core/vip_timing.hpp"
+#include "supervise/supervisor/stand_aside.hpp"
 #include "wire/cause.hpp"
 
 namespace duckduckgoose::node {
+
+namespace {
+
+bool is_failure_of_work(std::optional<ReleaseReason> why) {
+  return why == ReleaseReason::command_failed || why == ReleaseReason::unhealthy;
+}
+
+}  // namespace
 
 void LeaderLeaseSource::on_core_step() {
   const Duration promise = engine_.config().promise;
@@ -53,11 +64,54 @@ bool LeaderLeaseSource::try_begin_work() {
   return !engine_.has_failed();
 }
 
-void LeaderLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
-  engine_.drain(why, std::nullopt, [on_answer = std::move(on_answer)](const Answer& answer) {
+void LeaderLeaseSource::on_goose_change(const Leadership& leadership) {
+  const Instant now = net::Loop::now();
+  const Cause& cause = leadership.cause;
+  std::erase_if(failed_until_, [now](const auto& it) { return it.second <= now; });
+  if (cause.previous && is_failure_of_work(cause.release))
+    failed_until_[*cause.previous] = now + supervise::StandAside::demotion_time;
+  if (leadership.leader) failed_until_.erase(leadership.leader->id);
+}
+
+/// The best voter without a recent failure, or else the one whose failure is oldest.
+std::optional<NodeId> LeaderLeaseSource::choose_successor(Takers takers) const {
+  const Instant now = net::Loop::now();
+  const auto failed_until = [&](const membership::PeerView& it) {
+    const auto known = failed_until_.find(it.member.id);
+    return known == failed_until_.end() ? now : std::max(now, known->second);
+  };
+  auto peers = engine_.leader_view().value_or(membership::LeaderView{}).peers;
+  std::erase_if(peers, [&](const membership::PeerView& it) {
+    const bool is_fit = it.member.id != engine_.id() && it.is_voter && it.member.may_lead &&
+                        it.can_do_work && !it.observer_only && it.has_current_config &&
+                        !it.declines_to_lead && is_responsive(it, engine_.config().promise);
+    return !is_fit || (takers == Takers::unfailed && failed_until(it) > now);
+  });
+  const auto best = std::ranges::min_element(peers, {}, [&](const membership::PeerView& it) {
+    return std::tuple{failed_until(it), -it.priority, it.member.id};
+  });
+  return best == peers.end() ? std::nullopt : std::optional{best->member.id};
+}
+
+/// The core knows nothing of failures, so it chooses the successor only while there have been none.
+void LeaderLeaseSource::pass_on(ReleaseReason why, Takers takers, OnOfferResult on_answer) {
+  const bool chooses =
+      takers == Takers::unfailed || (is_failure_of_work(why) && !failed_until_.empty());
+  const auto successor = chooses ? choose_successor(takers) : std::nullopt;
+  if (!successor && takers == Takers::unfailed) return on_answer(false);
+  drain(why, successor, std::move(on_answer));
+}
+
+/// If the core refuses the successor, an offer fails. Any other lease must still be given up.
+void LeaderLeaseSource::drain(ReleaseReason why, std::optional<NodeId> successor,
+                              OnOfferResult on_answer) {
+  engine_.drain(why, successor, [this, why, on_answer = std::move(on_answer)](const Answer& it) {
+    const bool is_unfit =
+        it.outcome == Outcome::voters_silent || it.outcome == Outcome::unknown_node;
+    if (!on_answer && is_unfit) drain(why, std::nullopt, {});
     if (!on_answer) return;
-    if (answer.outcome == Outcome::in_force) on_answer(true);
-    if (answer.outcome == Outcome::no_successor) on_answer(false);
+    if (it.outcome == Outcome::in_force) on_answer(true);
+    if (it.outcome == Outcome::no_successor || is_unfit) on_answer(false);
   });
 }
 

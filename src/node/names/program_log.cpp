@@ -39,7 +39,10 @@ ProgramLog::Entry& ProgramLog::change(Instant now, const std::string& name) {
 }
 
 void ProgramLog::record_problems(Instant now, const std::string& name, std::uint64_t count) {
-  if (count > 0) change(now, name).failures += count;
+  if (count == 0) return;
+  Entry& entry = change(now, name);
+  entry.failures += count;
+  entry.troubled_until = now + series_time;
 }
 
 void ProgramLog::record_death(Instant now, const std::string& name, Token token, Duration delay,
@@ -72,8 +75,8 @@ std::optional<Token> ProgramLog::abandoned_turn(const std::string& name) const {
   return entry.deaths > 0 && !entry.is_resumed ? std::optional{entry.token} : std::nullopt;
 }
 
-bool ProgramLog::keeps_dying(Instant now, const std::string& name) const {
-  return now < demoted_until(entry_of(name));
+bool ProgramLog::has_failed(Instant now, const std::string& name) const {
+  return now < std::max(demoted_until(entry_of(name)), entry_of(name).troubled_until);
 }
 
 bool ProgramLog::is_listed(Instant now, const std::string& name) const {
@@ -83,7 +86,7 @@ bool ProgramLog::is_listed(Instant now, const std::string& name) const {
 
 void ProgramLog::amend(Instant now, const std::string& name, names::Report& report) const {
   const Entry& entry = entry_of(name);
-  if (entry.delay == Duration{0} || !keeps_dying(now, name)) return;
+  if (entry.delay == Duration{0} || now >= demoted_until(entry)) return;
   std::string text = fmt::format(
       "its program has ended during {} recent turns: it crashed, or it exited without ending its "
       "turn, for example after an unhandled SIGTERM",

@@ -27,6 +27,7 @@ class ProgramLog {
   struct Entry {
     std::uint64_t failures = 0;  ///< The reported problems, and the deaths with a takeover delay.
     Instant changed_at{};        ///< When the last problem or death was recorded.
+    Instant troubled_until{};    ///< `series_time` after the last reported problem.
     std::uint64_t deaths = 0;    ///< The number of deaths in the latest series.
     // The other members describe the last death.
     Instant died_at{};
@@ -48,7 +49,7 @@ class ProgramLog {
   /// The last turn that a program has left by dying. None: there is no such turn.
   [[nodiscard]] std::optional<Token> abandoned_turn(const std::string& name) const;
   /// True if the goose should prefer other machines (docs/protocol.md, rule N9).
-  [[nodiscard]] bool keeps_dying(Instant now, const std::string& name) const;
+  [[nodiscard]] bool has_failed(Instant now, const std::string& name) const;
   /// True if the name must be listed even without a program. Otherwise the death of the only worker
   /// would reach neither the goose nor the metrics.
   [[nodiscard]] bool is_listed(Instant now, const std::string& name) const;

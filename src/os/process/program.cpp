@@ -17,6 +17,7 @@
 #include "os/process/command_line.hpp"
 #include "os/process/priority.hpp"
 #include "os/process/shell_advice.hpp"
+#include "os/run_result.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -75,10 +76,8 @@ int exit_code_of(int status) {
 }
 
 std::string describe_exit(int exit_code) {
-  constexpr int signal_max = 64;  // ssh and PHP exit with 255, which is not a signal.
-  return exit_code > exit_code::signalled && exit_code <= exit_code::signalled + signal_max
-             ? "signal " + std::to_string(exit_code - exit_code::signalled)
-             : "exit code " + std::to_string(exit_code);
+  const auto signal = RunResult{exit_code}.signal();
+  return signal ? "signal " + std::to_string(*signal) : "exit code " + std::to_string(exit_code);
 }
 
 std::vector<std::string> environment_with(const std::vector<std::string>& more) {

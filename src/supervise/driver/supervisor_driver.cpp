@@ -134,7 +134,8 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
                       .watchdog_has_killed = fallback_ && fallback_->has_killed(),
                       .check_output = check_output_,
                       .unit_failure = unit_failure_,
-                      .wait_end = wait_end_};
+                      .wait_end = wait_end_,
+                      .waits_for_unit = listener_.waits_for_unit()};
   const Effects effects = supervisor_.step(inputs, event);
   for (std::size_t i = 0; i < timer_count; ++i) {
     const auto& at = effects.wake_at.at(i);
@@ -168,7 +169,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   }
   if (effects.give_back) lease_source_.give_back(*effects.give_back, {});
   if (const auto cause = effects.offer) {
-    lease_source_.give_back(release_reason_of(*cause), [this, cause](bool is_taken) {
+    lease_source_.pass_on(release_reason_of(*cause), effects.takers, [this, cause](bool is_taken) {
       post(Supervisor::OfferAnswered{*cause, is_taken});
     });
   }

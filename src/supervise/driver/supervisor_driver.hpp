@@ -47,6 +47,8 @@ class SupervisorDriver {
     std::function<void()> on_change;
     /// Returns why this machine must not take the virtual IPs, as a sentence. Empty: it can.
     std::function<std::string()> vip_refusal = [] { return std::string{}; };
+    /// See Inputs::waits_for_unit. Call reconcile() when the result changes.
+    std::function<bool()> waits_for_unit = [] { return false; };
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
   SupervisorDriver(const SupervisorDriver&) = delete;

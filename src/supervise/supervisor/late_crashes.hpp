@@ -1,10 +1,9 @@
 #pragma once
 
 #include <chrono>
-#include <csignal>
 
 #include "base/types.hpp"
-#include "os/exit_code.hpp"
+#include "os/run_result.hpp"
 #include "supervise/supervisor/restart_policy.hpp"
 
 namespace duckduckgoose::supervise {
@@ -22,32 +21,31 @@ class LateCrashes {
   static constexpr int count_to_report = 2;
   /// With a store, a refused offer delays the restart by 5 s, so not every crash repeats it.
   static constexpr int count_per_offer = 3;
-  /// The shortest time between two moves away from this machine, so that a shared outage settles.
+  /// For this long after a move away from this machine, the work goes only to a machine on which it
+  /// has not failed, so that a shared outage settles.
   static constexpr Duration move_interval = std::chrono::minutes{10};
-
-  /// True after SIGTERM, with which an operator restarts a program in place. A JVM or a shell
-  /// reports that signal as its exit code.
-  [[nodiscard]] static bool is_restart(int code) { return code == exit_code::signalled + SIGTERM; }
 
   void reset() { count_ = count_at_offer_ = 0; }
 
   /// Records an exit of the command after `uptime`. Returns true if the work should be offered to
-  /// another machine. Neither an early crash nor a restart affects the count.
-  [[nodiscard]] bool on_exit(Instant now, Duration uptime, int exit_code) {
-    if (exit_code == 0 || uptime >= long_run) {
+  /// another machine. A failed start, an early crash and a restart do not affect the count.
+  [[nodiscard]] bool on_exit(Duration uptime, os::RunResult result) {
+    using enum os::RunResult::Kind;
+    if (result.is(failed_start)) return false;
+    if (result.is(success) || uptime >= long_run) {
       reset();
       return false;
     }
-    if (uptime < RestartPolicy::stable_uptime || is_restart(exit_code)) return false;
+    if (uptime < RestartPolicy::stable_uptime || result.is(terminated)) return false;
     ++count_;
-    if (count_ < count_at_offer_ + count_per_offer || has_moved_recently(now)) return false;
+    if (count_ < count_at_offer_ + count_per_offer) return false;
     count_at_offer_ = count_;
     return true;
   }
   /// Call this when another machine has accepted the offer.
   void on_moved(Instant now) { next_move_at_ = now + move_interval; }
 
-  /// True if a recent move keeps further crashes from moving the work.
+  /// True if a recent move limits the offers to machines on which the work has not failed.
   [[nodiscard]] bool has_moved_recently(Instant now) const { return now < next_move_at_; }
 
   /// True if the crashes should be reported. `uptime` is that of the current run, or 0 if the
@@ -59,7 +57,7 @@ class LateCrashes {
  private:
   int count_ = 0;
   int count_at_offer_ = 0;  ///< The value of `count_` at the last offer.
-  Instant next_move_at_;    ///< No offer is made before this time, even in a later turn.
+  Instant next_move_at_;    ///< The end of `move_interval`, which outlasts the turn.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/types.hpp"
 #include "raft/message.hpp"
@@ -59,11 +60,19 @@ class LeaseSource {
   /// Prevents this machine from getting a lease before `until`.
   virtual void stand_aside(Instant until) = 0;
 
-  /// The callback for give_back(). `is_taken` is false if no other machine can take the lease.
+  /// The machines that can take the lease in pass_on().
+  enum class Takers {
+    any,       ///< Every spare, but those on which the work has recently failed come last.
+    unfailed,  ///< Only the spares on which the work has not recently failed.
+  };
+  /// The callback for pass_on(). `is_taken` is false if no other machine can take the lease.
   using OnOfferResult = std::function<void(bool is_taken)>;
   /// Gives up the lease if another machine can take it. `on_answer` can be empty, and is not called
   /// if the lease ends for another reason.
-  virtual void give_back(ReleaseReason why, OnOfferResult on_answer) = 0;
+  virtual void pass_on(ReleaseReason why, Takers takers, OnOfferResult on_answer) = 0;
+  void give_back(ReleaseReason why, OnOfferResult on_answer) {
+    pass_on(why, Takers::any, std::move(on_answer));
+  }
 
   /// A sentence that tells the last hook why the lease is ending.
   [[nodiscard]] virtual std::string end_cause(ReleaseReason why) const = 0;

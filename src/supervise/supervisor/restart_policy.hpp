@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/types.hpp"
+#include "os/run_result.hpp"
 #include "supervise/supervisor/workload_settings.hpp"
 
 namespace duckduckgoose::supervise {
@@ -80,8 +81,10 @@ class RestartPolicy {
   }
   /// Records an exit of the command, and updates the backoff. Returns true if the command is in a
   /// crash loop, in which case another machine should take over.
-  [[nodiscard]] bool on_command_exit(Instant now, int exit_code) {
-    const bool is_failure = exit_code != 0 && now - command_started_at_ < stable_uptime;
+  [[nodiscard]] bool on_command_exit(Instant now, os::RunResult result) {
+    using enum os::RunResult::Kind;
+    const bool is_failure =
+        result.is(failed_start) || (!result.is(success) && uptime(now) < stable_uptime);
     backoff_ = is_failure && has_failed_ ? std::min(2 * backoff_, backoff_max) : backoff_min;
     has_failed_ = is_failure;
     failed_runs_ = is_failure ? failed_runs_ + 1 : 0;

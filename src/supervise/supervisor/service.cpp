@@ -9,6 +9,8 @@ namespace duckduckgoose::supervise {
 
 namespace {
 
+using Result = os::RunResult::Kind;
+
 constexpr Duration long_run = LateCrashes::long_run;
 
 // The log topics of the lines that recur while a service stays broken.
@@ -152,9 +154,10 @@ void Service::on_hook_exit(Step& step, int exit_code) {
 void Service::on_command_start(Step& step) {
   policy_.on_command_start(step.in.now);
   ++counts_.starts;
+  has_come_up_ = false;
   is_log_throttled_ = bad_exits_ == RestartPolicy::failures_max;
   step.info("command", "starting the command", is_log_throttled_ ? command_starts : "");
-  // Nothing else might wake a spare in time for log_recovery().
+  // Nothing else might wake a spare in time for note_progress().
   if (is_log_throttled_ && is_warm_)
     step.wake_after(Timer::warm_restart, RestartPolicy::stable_uptime);
   step.out.status_changed = true;
@@ -162,7 +165,8 @@ void Service::on_command_start(Step& step) {
   if (!is_warm_) enter_running(step);
 }
 
-void Service::log_recovery(Step& step) {
+void Service::note_progress(Step& step) {
+  has_come_up_ = has_come_up_ || !step.in.waits_for_unit;
   if (!is_log_throttled_ || !is_stable(step.in.now)) return;
   is_log_throttled_ = false;
   step.info("command", "the command has recovered: it has been running for " +
@@ -185,25 +189,36 @@ void Service::note_wait(const Step& step) {
 void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
   const int exit_code = exit.exit_code;
   note_wait(step);
-  if (is_active() || is_warm_) note_exit(step, exit);
+  const os::RunResult result = result_of(step, exit_code);
+  if (is_active() || is_warm_) note_exit(step, result, exit.left_orphans);
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
   const bool recurs = is_log_throttled_ && bad_exits_ > 1 && !state_.is(State::stopping);
   step.info("command", "the command exited (" + os::describe_exit(exit_code) + ")",
             recurs ? command_exits : "");
   step.out.log.back().exit_code = exit_code;
-  if (is_warm_) return on_warm_command_lost(step, exit_code);
+  if (is_warm_) return on_warm_command_lost(step, result);
   health_.stop(step);
   step.set(state_, is_active() ? State::start_command : State::inactive);
-  if (is_active()) restart_or_offer(step, exit_code);
+  if (is_active()) restart_or_offer(step, result);
+}
+
+/// A unit that exits successfully right after starting is somehow disabled on this machine.
+os::RunResult Service::result_of(const Step& step, int exit_code) const {
+  const os::RunResult result{exit_code};
+  const bool is_idle_unit = !step.workload->unit.empty() &&
+                            policy_.uptime(step.in.now) < RestartPolicy::backoff_min &&
+                            step.workload->on_exit == OnExit::restart && !step.workload->once;
+  const bool has_started = result.is(Result::success) ? !is_idle_unit : has_come_up_;
+  return has_started ? result : result.as_failed_start();
 }
 
 /// A command that exits with 0 might still not be doing its job: a daemon that forks into the
 /// background is killed, and a command such as `systemctl start` returns immediately.
-void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
+void Service::note_exit(Step& step, os::RunResult result, bool left_orphans) {
   const WorkloadSettings& workload = *step.workload;
   const bool should_stay = workload.on_exit == OnExit::restart && !workload.once;
   const bool was_brief = policy_.uptime(step.in.now) < RestartPolicy::backoff_min;
-  const bool is_bad = exit.exit_code != 0 || (should_stay && (was_brief || exit.left_orphans));
+  const bool is_bad = !result.is(Result::success) || (should_stay && (was_brief || left_orphans));
   if (!is_bad || is_stable(step.in.now)) bad_exits_ = 0;
   last_uptime_ = policy_.uptime(step.in.now);
   short_runs_ = is_bad && last_uptime_ < long_run ? std::min(short_runs_ + 1, 2) : 0;
@@ -213,14 +228,14 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
   if (!step.in.unit_failure.empty()) {
     last_exit_ = step.in.unit_failure;
   } else if (!workload.unit.empty()) {
-    last_exit_ = workload.unit + (exit.exit_code == 0 ? " exited immediately" : " failed");
-  } else if (exit.exit_code != 0) {
-    last_exit_ = "its command failed with " + os::describe_exit(exit.exit_code);
+    last_exit_ = workload.unit + (result.code() == 0 ? " exited immediately" : " failed");
+  } else if (!result.is(Result::success)) {
+    last_exit_ = "its command failed with " + os::describe_exit(result.code());
   } else {
-    last_exit_ = exit.left_orphans ? "its command forked into the background"
-                                   : "its command exited immediately";
+    last_exit_ =
+        left_orphans ? "its command forked into the background" : "its command exited immediately";
   }
-  if (!LateCrashes::is_restart(exit.exit_code))
+  if (!result.is(Result::terminated))
     last_crash_ = last_exit_ + " after " + wire::format_duration(last_uptime_);
 }
 
@@ -237,15 +252,10 @@ bool Service::keeps_crashing(Instant now) const {
   return short_runs_ > 1 && policy_.uptime(now) < std::min(2 * last_uptime_, long_run);
 }
 
-std::string Service::late_crash_text(Instant now, std::string_view handover_options) const {
+std::string Service::late_crash_text(Instant now) const {
   const Duration uptime = is_command_running() ? policy_.uptime(now) : Duration{0};
   if (!is_active() || !late_crashes_.are_repeated(uptime)) return {};
-  std::string text = "the program keeps crashing (" + last_crash_ + ")";
-  if (!late_crashes_.has_moved_recently(now)) return text;
-  return text +
-         "; it stays because it has already left this machine in the last 10 min; to move it, run "
-         "`duckduckgoose handover" +
-         std::string{handover_options} + "`";
+  return "the program keeps crashing (" + last_crash_ + ")";
 }
 
 bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
@@ -270,31 +280,31 @@ Condition Service::condition(Instant now, const WorkloadSettings& workload) cons
 }
 
 /// The command is restarted as a standby once this machine has given up its lease.
-void Service::on_warm_command_lost(Step& step, int exit_code) {
+void Service::on_warm_command_lost(Step& step, os::RunResult result) {
   is_warm_running_ = false;
   health_.stop(step);
-  static_cast<void>(policy_.on_command_exit(step.in.now, exit_code));
+  static_cast<void>(policy_.on_command_exit(step.in.now, result));
   step.wake_after(Timer::warm_restart, policy_.backoff());
   if (is_active()) step.out.give_back = ReleaseReason::command_failed;
   step.out.status_changed = true;
 }
 
-void Service::restart_or_offer(Step& step, int exit_code) {
+void Service::restart_or_offer(Step& step, os::RunResult result) {
   if (step.workload->once || step.workload->on_exit == OnExit::stop) {
-    step.out.exit = {exit_code, ReleaseReason::command_ended};
+    step.out.exit = {result.code(), ReleaseReason::command_ended};
     return;
   }
-  // A unit that exits successfully right after starting is somehow disabled on this machine.
-  const bool is_idle_unit = !step.workload->unit.empty() && bad_exits_ > 0;
-  const bool is_crash_loop =
-      policy_.on_command_exit(step.in.now, is_idle_unit ? exit_code::no : exit_code);
-  const bool should_move = late_crashes_.on_exit(step.in.now, last_uptime_, exit_code);
+  const bool is_crash_loop = policy_.on_command_exit(step.in.now, result);
+  const bool should_move = late_crashes_.on_exit(last_uptime_, result);
   if (step.workload->on_exit == OnExit::handover) {
-    step.out.offer = exit_code == 0 ? GiveUpCause::command_ended : GiveUpCause::command_failed;
+    step.out.offer =
+        result.is(Result::success) ? GiveUpCause::command_ended : GiveUpCause::command_failed;
   } else if (is_crash_loop) {
     step.out.offer = GiveUpCause::crash_loop;
   } else if (should_move) {
     step.out.offer = GiveUpCause::late_crashes;
+    if (late_crashes_.has_moved_recently(step.in.now))
+      step.out.takers = LeaseSource::Takers::unfailed;
   } else {
     step.wake_after(Timer::start, policy_.backoff());
   }

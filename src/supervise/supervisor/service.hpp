@@ -96,16 +96,16 @@ class Service {
   void on_hook_timeout(Step& step) const;
   void on_hook_exit(Step& step, int exit_code);
   void on_command_exit(Step& step, const keeper::ProgramExited& exit);
-  void on_warm_command_lost(Step& step, int exit_code);
+  void on_warm_command_lost(Step& step, os::RunResult result);
   void on_health_timer(Step& step) { health_.on_timer(step); }
   void on_check_exit(Step& step, const keeper::ProgramExited& exit) {
     note_wait(step);
     health_.on_exit(step, exit, policy_);
   }
   void on_check_dead(Step& step) { health_.on_dead(step); }
-  /// Logs that a command whose restarts were throttled has become stable. Call it after every
-  /// event.
-  void log_recovery(Step& step);
+  /// Notes that the command's units have become active, and logs that a command whose restarts were
+  /// throttled has become stable. Call it after every event.
+  void note_progress(Step& step);
 
   [[nodiscard]] State state() const { return state_.get(); }
   [[nodiscard]] bool is_active() const { return !state_.is(State::inactive, State::stopping); }
@@ -117,7 +117,8 @@ class Service {
   [[nodiscard]] bool has_addresses() const { return has_addresses_; }
   /// True if the command has been running long enough for earlier failures to be disregarded.
   [[nodiscard]] bool is_stable(Instant now) const {
-    return is_command_running() && policy_.uptime(now) >= RestartPolicy::stable_uptime;
+    return is_command_running() && has_come_up_ &&
+           policy_.uptime(now) >= RestartPolicy::stable_uptime;
   }
   /// When the service last entered State::running.
   [[nodiscard]] Instant running_since() const { return running_since_; }
@@ -131,9 +132,7 @@ class Service {
   /// are too far apart for crash_loop_text().
   [[nodiscard]] bool keeps_crashing(Instant now) const;
   /// A clause that reports the LateCrashes of the current turn. Empty: there is nothing to report.
-  /// `handover_options` select this service in a `handover` command, and begin with a space.
-  [[nodiscard]] std::string late_crash_text(Instant now,
-                                            std::string_view handover_options = {}) const;
+  [[nodiscard]] std::string late_crash_text(Instant now) const;
   /// A clause on the last crash: "its command failed with exit code 1 after 20 s".
   [[nodiscard]] const std::string& last_crash_text() const { return last_crash_; }
   /// True if the recent failure with this cause was a start timeout, and a longer attempt is in
@@ -155,8 +154,9 @@ class Service {
   void on_command_start(Step& step);
   void enter_running(Step& step);
   void note_wait(const Step& step);
-  void note_exit(Step& step, const keeper::ProgramExited& exit);
-  void restart_or_offer(Step& step, int exit_code);
+  [[nodiscard]] os::RunResult result_of(const Step& step, int exit_code) const;
+  void note_exit(Step& step, os::RunResult result, bool left_orphans);
+  void restart_or_offer(Step& step, os::RunResult result);
 
   bool has_command_;
   bool is_warm_;
@@ -164,6 +164,7 @@ class Service {
   Instant running_since_;
   bool has_addresses_ = false;
   bool is_warm_running_ = false;  ///< The warm command is running, regardless of `state_`.
+  bool has_come_up_ = false;  ///< The command's units, if any, have been active since it started.
   RestartPolicy policy_;
   LateCrashes late_crashes_;
   HealthCheck health_;

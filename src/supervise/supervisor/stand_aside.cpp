@@ -10,7 +10,8 @@ namespace {
 /// After late crashes, the machine can still run the work for a while, so it remains a spare. With
 /// a store, standing aside would also fail /healthz, and Kubernetes would restart the runner.
 Duration time_aside_after(GiveUpCause cause) {
-  return cause == GiveUpCause::late_crashes ? Duration{0} : StandAside::stand_aside_time;
+  const bool can_run = cause == GiveUpCause::late_crashes || cause == GiveUpCause::warm_crash;
+  return can_run ? Duration{0} : StandAside::stand_aside_time;
 }
 
 }  // namespace
@@ -28,7 +29,8 @@ std::string RecentFailure::why() const {
                              "its command exited",
                              "its command failed",
                              "its command failed repeatedly",
-                             "the program kept crashing"};
+                             "the program kept crashing",
+                             "the program crashed while it was active"};
   const std::string text = texts.at(std::size_t(cause));
   return last_crash.empty() ? text : text + " (" + last_crash + ")";
 }
@@ -44,6 +46,12 @@ void StandAside::on_moved(Step& step, GiveUpCause cause, std::string last_crash)
   }
   step.warn("aside", outcome + ", because " + last_failover_.why());
   step.out.status_changed = true;
+}
+
+/// A failure that has already moved the work away can be keeping this machine aside.
+void StandAside::on_warm_crash(const Step& step, std::string last_crash) {
+  if (recent_failover(step.in.now) == nullptr)
+    last_failover_ = {step.in.now, GiveUpCause::warm_crash, std::move(last_crash)};
 }
 
 void StandAside::on_stayed(Step& step, GiveUpCause cause, bool is_restarting) {

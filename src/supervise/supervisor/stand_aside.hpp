@@ -14,7 +14,7 @@ namespace duckduckgoose::supervise {
 struct RecentFailure {
   Instant until;
   GiveUpCause cause{};
-  std::string last_crash{};  ///< Service::last_crash_text(), for GiveUpCause::late_crashes.
+  std::string last_crash{};  ///< Service::last_crash_text(), for late and warm crashes.
   [[nodiscard]] std::string why() const;  ///< The cause in words: "its health check failed".
 };
 
@@ -34,6 +34,8 @@ class StandAside {
 
   /// `last_crash`: see RecentFailure::last_crash.
   void on_moved(Step& step, GiveUpCause cause, std::string last_crash);
+  /// An active warm command has crashed. The machine stays a spare, but others are preferred.
+  void on_warm_crash(const Step& step, std::string last_crash);
   /// `is_restarting`: the command keeps exiting and being restarted, whatever the cause.
   void on_stayed(Step& step, GiveUpCause cause, bool is_restarting);
   /// Forgets a remembered failure with this cause, because the cause has gone away.

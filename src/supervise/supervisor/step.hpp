@@ -51,6 +51,7 @@ struct Inputs {
   std::string_view unit_failure{};
   /// Until when the command waits or has waited for a package upgrade, before it starts its units.
   std::optional<Instant> wait_end{};
+  bool waits_for_unit = false;  ///< The command has units, and not all of them are active.
 
   /// True if this machine holds a lease that has neither expired nor been revoked.
   [[nodiscard]] bool may_run() const { return lease && !lease->revocation && now < lease->until; }
@@ -101,6 +102,7 @@ enum class GiveUpCause : std::uint8_t {
   command_failed,  ///< The command failed, and --on-exit is `handover`.
   crash_loop,
   late_crashes,  ///< See LateCrashes.
+  warm_crash,    ///< A warm command crashed while it was active. No offer is made for this.
 };
 
 /// The actions that the driver performs after a step, in the order in which they are declared.
@@ -156,6 +158,7 @@ struct Effects {
   std::optional<ReleaseReason> give_back{};
   /// Offers the lease to other machines. The result arrives as Supervisor::OfferAnswered.
   std::optional<GiveUpCause> offer{};
+  LeaseSource::Takers takers = LeaseSource::Takers::any;  ///< Who can accept `offer`.
   bool status_changed = false;  ///< Something that `status` shows has changed.
   std::optional<Exit> exit{};
   bool reconcile = false;  ///< The driver must send a LeaseChanged event, with fresh Inputs.

@@ -11,7 +11,7 @@ namespace duckduckgoose::supervise {
 
 namespace {
 
-constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
+constexpr os::RunResult exit_of_killed = os::RunResult::of_signal(SIGKILL);
 
 /// Describes the first step in stopping the work, for the log.
 std::string_view how_it_stops(const WorkloadSettings& workload) {
@@ -44,7 +44,7 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
   std::visit([&](const auto& it) { on(step, it); }, event);
   if (std::holds_alternative<AboutToSave>(event)) return std::move(step.out);
   if (step.resolved_cause) stand_aside_.forget(*step.resolved_cause);
-  service_.log_recovery(step);
+  service_.note_progress(step);
   if (service_.is_stable(inputs.now) && state_.is(State::active)) {
     stand_aside_.forget(GiveUpCause::crash_loop);
     stand_aside_.forget(GiveUpCause::command_failed);
@@ -255,7 +255,7 @@ void Supervisor::abort_opening(Step& step) {
 void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   using enum keeper::ProgramKind;
   // The exit code is meaningless if the watchdog killed the program.
-  const bool was_killed = exit.exit_code == exit_of_killed && step.in.watchdog_has_killed;
+  const bool was_killed = exit.exit_code == exit_of_killed.code() && step.in.watchdog_has_killed;
   if (was_killed && state_.is(State::active)) return watch_keeper(step);
   if (exit.kind != health) set_unkillable(step, false);
   if (exit.left_orphans) warn_of_leftovers(step, exit.kind);
@@ -265,7 +265,10 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   if (exit.kind != command || !service_.is_command_running()) return;
   if (fallback_.may_command_be_alive()) warn_if_outlived(step, exit.at);
   service_.on_command_exit(step, exit);
-  if (is_warm()) last_hook_.require(step);  // the next standby must be told its role
+  if (!is_warm()) return;
+  last_hook_.require(step);  // the next standby must be told its role
+  if (service_.is_active() && os::RunResult{exit.exit_code}.is(os::RunResult::Kind::crash))
+    stand_aside_.on_warm_crash(step, service_.last_crash_text());
 }
 
 void Supervisor::on(Step& step, const OfferAnswered& answer) {

@@ -286,6 +286,21 @@ TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
   EXPECT_FALSE(b_.took_over_expired());
 }
 
+TEST_F(Room, failed_machine_volunteers_only_once_the_holder_asks_for_any) {
+  let_a_acquire_the_lease();
+  b_.set_has_failed(true);
+  a_.seek_successor(unfailed_machine);
+  settles(a_, 1s);
+  EXPECT_FALSE(acts(b_, 1s));
+  LeaseElector c = start("c.1");
+  const ReadResult asked = store_;
+  EXPECT_EQ(in(acts(c, 1s)).successor, "c.1");
+  store_ = asked;
+  a_.seek_successor(any_machine);
+  EXPECT_EQ(in(acts(a_, 2s)).handover_to, any_machine);
+  EXPECT_EQ(in(acts(b_, 2s)).successor, "b.1");
+}
+
 TEST_F(Room, only_the_requested_machine_volunteers_as_successor) {
   let_a_acquire_the_lease();
   a_.seek_successor("c");

@@ -39,6 +39,24 @@ std::uint64_t chosen(const Claim& of_n2, const Claim& of_n3) {
   return goose.allocator.view(at(2s)).front().holder.value_or(NodeId{}).value;
 }
 
+TEST(FailedName, goes_to_the_node_that_has_waited_longest_if_it_has_failed_everywhere) {
+  Goose goose;
+  const auto wait = [](std::uint64_t id, std::optional<Token> last = {}) {
+    Claim claim = waits("mail", last, id == 4 ? 1 : 200);
+    claim.failed = true;
+    return claim;
+  };
+  for (const std::uint64_t id : {2U, 3U, 4U}) goose.take(2s, node(id), {wait(id)});
+  std::vector<std::uint64_t> turns;
+  for (int i = 0; i < 6; ++i) {
+    goose.effects(2s);
+    const NameAllocator::View view = goose.allocator.view(at(2s)).front();
+    turns.push_back(view.holder.value_or(NodeId{}).value);
+    goose.take(2s, node(turns.back()), {wait(turns.back(), view.token)});
+  }
+  EXPECT_EQ(turns, (std::vector{turns[0], turns[1], 4UL, turns[0], turns[1], 4UL}));
+}
+
 TEST(Links, that_are_down_make_a_spare_rank_below_all_other_spares) {
   Claim poor = waits("mail", {}, 1);
   poor.failed = true;

@@ -86,10 +86,11 @@ TEST(TakeoverDelay, ends_early_when_the_holder_confirms_that_the_service_has_sto
 
 /// Lets the turn of the preferred node n3 expire while n3, n4 and n2 are waiting, in that order of
 /// priority. Returns the node that gets the next turn. `failed` lists the nodes that report it.
-std::uint64_t next_holder(Goose& goose, const std::set<std::uint64_t>& failed = {}) {
+std::uint64_t next_holder(Goose& goose, const std::set<std::uint64_t>& failed = {},
+                          Token turn = first) {
   for (Duration now = 31s; now <= 52s; now += 500ms) {
     for (const auto& [id, priority] : {std::pair{3U, 200}, {4U, 150}, {2U, 100}}) {
-      Claim claim = delayed(waits("db", id == 3 ? std::optional{first} : std::nullopt,
+      Claim claim = delayed(waits("db", id == 3 ? std::optional{turn} : std::nullopt,
                                   static_cast<std::uint8_t>(priority)));
       claim.failed = failed.contains(id);
       goose.take(now, node(id), {claim});
@@ -115,6 +116,11 @@ TEST(ExpiredTurn, is_no_reason_to_leave_the_preferred_machine) {
 TEST(ExpiredTurn, leaves_its_machine_even_if_every_machine_has_failed) {
   Goose goose = with_holder();
   EXPECT_EQ(next_holder(goose, {2, 3, 4}), 4U);
+
+  Goose successor;  // It has not granted the turn, so it cannot tell who has waited longest.
+  for (Duration now = 1s; now <= 30s; now += 1s)
+    successor.ask(now, node(3), {delayed(runs("db", earlier))});
+  EXPECT_EQ(next_holder(successor, {2, 3, 4}, earlier), 4U);
 }
 
 TEST(ExpiredTurn, leaves_its_machine_if_an_operator_has_asked_for_a_move) {

@@ -60,6 +60,25 @@ class DeadProgram : public ::testing::Test {
   std::unique_ptr<NameRunner> program;
 };
 
+TEST_F(DeadProgram, reported_problem_lowers_the_rank_for_10_min_but_moves_nothing) {
+  for (const bool is_recent : {true, false}) {
+    run_on_b();
+    if (is_recent) program->send(names::Problem{.text = "it fails", .count = 1});
+    const auto spare = start("c", 100);
+    cluster.run_for(is_recent ? 9min : 2min);
+    ASSERT_TRUE(program->has_name());
+    const auto third = start("a", 1);
+    cluster.run_for(1s);
+    cluster.ask("a", "POST", "/names/mail/handover", R"({"to":")" + cluster.id("a") + R"("})");
+    ASSERT_TRUE(cluster.until([&] { return third->has_name(); }));
+    third->end();
+    ASSERT_TRUE(cluster.until([&] { return program->has_name() || spare->has_name(); }));
+    EXPECT_EQ(spare->has_name(), is_recent);
+    spare->end();
+    program->end();
+  }
+}
+
 TEST_F(DeadProgram, keeps_its_machine_after_one_death_and_loses_it_after_the_second) {
   run_on_b();
   const auto spare = start("c", 100);
@@ -222,7 +241,7 @@ TEST(ProgramLog, counts_a_turn_once_even_if_its_program_reconnects) {
   log.record_death(now, "mail", Token{7}, 3s, 1s);
   EXPECT_EQ(log.abandoned_turn("mail"), Token{7});
   EXPECT_EQ(log.failures_of("mail"), 1U);
-  EXPECT_FALSE(log.keeps_dying(now, "mail"));
+  EXPECT_FALSE(log.has_failed(now, "mail"));
 }
 
 TEST(ProgramLog, forgets_the_oldest_name_when_it_is_full) {

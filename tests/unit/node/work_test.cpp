@@ -189,6 +189,29 @@ TEST_F(WorkOfGoose, is_reported_and_then_moved_if_its_command_keeps_crashing_lat
   EXPECT_TRUE(cluster.status(0).healthy);
 }
 
+TEST_F(WorkOfGoose, settles_if_its_command_crashes_late_on_every_machine) {
+  std::vector<std::size_t> turns;
+  behaviour["command"] = [&turns](const Program& it) {
+    if (turns.empty() || turns.back() != it.machine) turns.push_back(it.machine);
+    return ends(false, 30s);
+  };
+  start(3, workload({"command"}, "", "", ""));
+  cluster.run_for(9min);
+  EXPECT_EQ(turns.size(), 4U) << "expected one turn on each machine, and then one that lasts";
+}
+
+TEST_F(WorkOfGoose, does_not_go_to_a_voter_without_the_command_because_it_has_not_failed_there) {
+  behaviour["command"] = [](const Program&) { return ends(false, 30s); };
+  start(2, workload({"command"}, "", "", ""));
+  Settings settings;
+  settings.listen = "0.0.0.0";
+  settings.insecure = true;
+  settings.join = {"n1:4001"};
+  ASSERT_TRUE(cluster.start(cluster.add(settings)));
+  ASSERT_TRUE(cluster.run_until([this] { return cluster.goose() == 1U; }, 3min));
+  EXPECT_FALSE(cluster.run_until([this] { return cluster.goose() == 2U; }, 7min));
+}
+
 TEST_F(WorkOfGoose, eventually_allows_a_slow_on_goose_hook_to_finish) {
   behaviour["up"] = [](const Program&) { return ends(true, 30s); };
   start(3, workload({}, "up", "", ""));

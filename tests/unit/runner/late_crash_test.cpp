@@ -63,19 +63,6 @@ TEST_F(LateCrashReport, becomes_a_note_and_a_lower_rank_for_10_min_after_the_mov
   EXPECT_FALSE(it.last_request.failed);
 }
 
-TEST_F(LateCrashReport, says_why_a_service_that_has_returned_stays_and_how_to_move_it) {
-  it.until_said("leaves 7");
-  it.revoke();
-  it.run_for(1s);
-  it.told.end = false;
-  it.give(8);
-  until_start(6);
-  EXPECT_EQ(it.report.trouble,
-            std::string{trouble} +
-                "; it stays because it has already left this machine in the last 10 min; to move "
-                "it, run `duckduckgoose handover --name mail`");
-}
-
 /// The parameter is true for runners with an external store.
 struct LateCrashes : ::testing::TestWithParam<bool> {
   /// Starts the service on machine 0. On a machine in `crashing`, it crashes after 11 s.
@@ -148,7 +135,8 @@ TEST_P(LateCrashes, settle_during_a_shared_outage) {
   crashing = {0, 1, 2};
   begin(3);
   service->cluster.run_for(15min);
-  EXPECT_LE(turns().size(), 1U + 6U);
+  // A store cannot choose the spare that has waited longest, so the second round can take longer.
+  EXPECT_LE(turns().size(), 1U + 3U + (GetParam() ? 4U : 3U));
   crashing.clear();
   service->cluster.run_for(30s);
   const std::size_t starts = service->starts.size();
@@ -165,12 +153,21 @@ TEST_P(LateCrashes, do_not_delay_the_return_if_the_spare_fails) {
   EXPECT_THAT(turns(), ElementsAre(0, 1, 0));
 }
 
-TEST_P(LateCrashes, name_the_store_in_the_command_that_moves_a_service_that_stays) {
+TEST_P(LateCrashes, move_a_service_that_has_returned_to_a_spare_on_which_it_has_not_failed) {
+  begin(2);
+  until_starts(4);
+  service->runners.back()->keeper->take_signal(SIGTERM);
+  until_starts(5);
+  service->start_runner(2, {.has_store = GetParam()});
+  service->cluster.run_for(1min);
+  EXPECT_THAT(service->starts, ElementsAre(0, 0, 0, 1, 0, 0, 0, 2));
+}
+
+TEST_P(LateCrashes, leave_a_service_that_has_returned_if_it_has_failed_on_the_spare_too) {
   crashing = {0, 1};
   begin(2);
-  service->cluster.run_for(3min);
-  const std::string options = GetParam() ? "--name web --elector the store" : "--name web";
-  EXPECT_THAT(service->log, HasSubstr("run `duckduckgoose handover " + options + "`"));
+  service->cluster.run_for(9min);
+  EXPECT_THAT(turns(), ElementsAre(0, 1, 0));
 }
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutStore, LateCrashes, ::testing::Bool());

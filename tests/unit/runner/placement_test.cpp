@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/prng.hpp"
+#include "checked_service.hpp"
 #include "machine.hpp"
 
 /// Rule N9 with complete nodes and runners on simulated machines.
@@ -110,6 +111,28 @@ TEST(Placement, settles_on_a_machine_with_a_working_link_after_random_faults) {
     EXPECT_TRUE(it.runs_on(plugged_in, 80s))
         << "expected the service to run on machine " << plugged_in << ", seed " << seed;
   }
+}
+
+/// With a store, the holder asks for an unfailed spare first, and for any spare 5 s later.
+TEST(UnfailedSpare, that_responds_leaves_no_request_behind_to_end_the_old_holders_next_turn) {
+  CheckedService it{{.machines = 2, .has_store = true}};
+  const auto runs_on = [&it](std::size_t machine) {
+    return it.cluster.run_until([&] { return !it.starts.empty() && it.starts.back() == machine; },
+                                2min);
+  };
+  it.command = {.runs_for = 11s, .exit_code = 1};
+  it.cluster.world.programs.signal(it.command_pid, SIGKILL);
+  ASSERT_TRUE(runs_on(1));
+  it.start_runner(2, {.has_store = true});
+  ASSERT_TRUE(runs_on(2));
+  it.command = {};
+  it.runners.at(0)->keeper->take_signal(SIGTERM);
+  it.cluster.run_for(20s);
+  it.runners.at(2)->keeper->take_signal(SIGTERM);
+  ASSERT_TRUE(runs_on(1));
+  it.starts.clear();
+  it.start_runner(0, {.has_store = true});
+  EXPECT_FALSE(it.moves_within(1min));
 }
 
 }  // namespace

@@ -9,9 +9,9 @@ namespace duckduckgoose::systemd {
 namespace {
 
 /// An init script that the tracker observes once a second.
-class InitScript : public testing::Test {
+class TrackedScript : public testing::Test {
  protected:
-  InitScript() {
+  TrackedScript() {
     set_state("inactive", "dead");
     pass(5, false);
   }
@@ -47,14 +47,14 @@ class InitScript : public testing::Test {
   Duration uptime_ = std::chrono::hours{1};
 };
 
-TEST_F(InitScript, is_reported_if_its_daemon_exits_after_10_s) {
+TEST_F(TrackedScript, is_reported_if_its_daemon_exits_after_10_s) {
   finish_start();
   EXPECT_EQ(pass(10, true), 0);
   EXPECT_EQ(pass(3, false), 1) << "expected a single poll, as soon as the group is empty";
   EXPECT_TRUE(is_reported_once_empty());
 }
 
-TEST_F(InitScript, is_not_reported_for_a_short_lived_helper) {
+TEST_F(TrackedScript, is_not_reported_for_a_short_lived_helper) {
   finish_start();
   pass(9, true);
   EXPECT_FALSE(is_reported_once_empty());
@@ -62,7 +62,7 @@ TEST_F(InitScript, is_not_reported_for_a_short_lived_helper) {
   EXPECT_FALSE(is_reported_once_empty()) << "expected two helpers not to add up to a daemon";
 }
 
-TEST_F(InitScript, is_not_reported_for_a_slow_start_or_reload) {
+TEST_F(TrackedScript, is_not_reported_for_a_slow_start_or_reload) {
   set_state("activating", "start");
   pass(30, true);
   finish_start();
@@ -72,7 +72,7 @@ TEST_F(InitScript, is_not_reported_for_a_slow_start_or_reload) {
   EXPECT_FALSE(is_reported_once_empty());
 }
 
-TEST_F(InitScript, is_not_reported_for_a_short_lived_helper_after_a_slow_start) {
+TEST_F(TrackedScript, is_not_reported_for_a_short_lived_helper_after_a_slow_start) {
   set_state("activating", "start");
   pass(30, true);
   finish_start();
@@ -80,14 +80,14 @@ TEST_F(InitScript, is_not_reported_for_a_short_lived_helper_after_a_slow_start) 
   EXPECT_FALSE(is_reported_once_empty());
 }
 
-TEST_F(InitScript, is_not_reported_while_a_process_is_left) {
+TEST_F(TrackedScript, is_not_reported_while_a_process_is_left) {
   finish_start();
   set_state("active", "exited");
   pass(30, true);
   EXPECT_FALSE(is_reported());
 }
 
-TEST_F(InitScript, is_reported_only_until_it_stops_or_restarts) {
+TEST_F(TrackedScript, is_reported_only_until_it_stops_or_restarts) {
   finish_start();
   pass(30, true);
   ASSERT_TRUE(is_reported_once_empty());

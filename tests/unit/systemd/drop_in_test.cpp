@@ -6,6 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "systemd/skipped_stop.hpp"
+#include "systemd/unit_report.hpp"
+
 namespace duckduckgoose::systemd {
 namespace {
 
@@ -55,6 +58,93 @@ TEST(Recorder, confirms_a_stop_only_if_every_stop_command_is_known_to_have_succe
     EXPECT_EQ(proof.is_proven, it.is_proven) << it.commands;
     EXPECT_EQ(proof.problem, it.problem) << it.commands;
   }
+}
+
+TEST(SkippedStop, is_run_only_if_the_start_command_has_exited_by_itself) {
+  const auto permits = [](UnitProperties unit, std::string_view job = "start running") {
+    unit.insert(
+        {{"SubState", "stop-post"},
+         {"Result", "exit-code"},
+         {"MainPID", "0"},
+         {"Job", "7"},
+         {"ExecCondition", command("duckduckgoose only -E 1 --name web -- true unit-guard", "0")},
+         {"ExecStart", command("up", "1")}});
+    return has_start_failed_by_itself(unit_with(unit), job);
+  };
+  EXPECT_TRUE(permits({}));
+  for (const char* const job : {"stop running", "restart running", "start waiting", ""})
+    EXPECT_FALSE(permits({}, job)) << job;
+  for (const UnitProperties::value_type& it : std::vector<UnitProperties::value_type>{
+           {"Result", "timeout"},
+           {"Result", "signal"},
+           {"SubState", "stop"},
+           {"MainPID", "8"},
+           {"ExecCondition", guard()},
+           {"ExecStart", command("up", "143")},
+           {"ExecStart",
+            "{ path=x ; argv[]=up ; ignore_errors=no ; code=killed ; status=15/TERM }"},
+           {"ExecStop", command("down", "1") + recorder()}}) {
+    EXPECT_FALSE(permits({it})) << it.first << "=" << it.second;
+  }
+}
+
+TEST(SkippedStop, is_run_only_if_it_needs_no_user_variable_or_sandbox) {
+  using Commands = std::vector<std::vector<std::string>>;
+  const auto commands_for = [](const std::string& shown, const std::string& lines) {
+    return repeatable_stop_commands(
+        unit_with({{"ExecStop", command(shown) + recorder()}}),
+        "# /web.service\n[Unit]\nDescription=Web\n[Service]\nExecStart=up \\\n  --a=b\n" + lines +
+            "\n[Install]\nWantedBy=multi-user.target\n");
+  };
+  EXPECT_EQ(commands_for("down web", "User=root\nExecStop = -down %N"),
+            (Commands{{"down", "web"}}));
+  EXPECT_EQ(commands_for("sh -c a; b", "ExecStop=sh -c 'a; b'"), (Commands{{"sh", "-c", "a; b"}}));
+  EXPECT_EQ(commands_for("sh -c a web", "ExecStop=sh -c 'a %N'"), Commands{});
+  EXPECT_EQ(commands_for("down $PID", "ExecStop=down $PID"), Commands{});
+  EXPECT_EQ(commands_for("other", "ExecStop=@down other"), Commands{});
+  for (const std::string it :
+       {"User=rooted", "DynamicUser=yes", "PrivateTmp=yes", "RootDirectory=/a"})
+    EXPECT_EQ(commands_for("down", it + "\nExecStop=down"), Commands{}) << it;
+  EXPECT_EQ(repeatable_stop_commands(unit_with({}), ""), Commands{});
+}
+
+TEST(SkippedStop, is_not_run_if_the_units_files_have_changed_since_systemd_read_them) {
+  constexpr std::string_view files = "[Service]\nExecStop=down\n";
+  UnitProperties unit = unit_with({{"ExecStop", command("down") + recorder()}});
+  EXPECT_FALSE(repeatable_stop_commands(unit, files).empty());
+  unit["NeedDaemonReload"] = "yes";
+  EXPECT_TRUE(repeatable_stop_commands(unit, files).empty());
+}
+
+TEST(DropIn, guesses_the_main_process_only_of_an_init_script_that_ends_with_its_daemon) {
+  UnitProperties unit{{"Type", "forking"}, {"RemainAfterExit", "no"}};
+  EXPECT_FALSE(needs_main_pid(unit));
+  unit["SourcePath"] = "/etc/init.d/web";
+  EXPECT_TRUE(needs_main_pid(unit));
+  unit["RemainAfterExit"] = "yes";
+  EXPECT_FALSE(needs_main_pid(unit));
+  for (const UnitKind it : {UnitKind::ordinary, UnitKind::oneshot, UnitKind::daemon})
+    EXPECT_EQ(drop_in_text("/ddg", "web", {}, it).contains("GuessMainPID=yes"),
+              it == UnitKind::daemon);
+}
+
+TEST(UnitReport, shows_a_crash_before_the_unit_has_stopped_unless_someone_has_asked_for_that) {
+  const auto has_failed = [](UnitProperties unit, std::string_view job = "") {
+    unit.insert({{"ActiveState", "deactivating"},
+                 {"SubState", "stop-sigterm"},
+                 {"Result", "signal"},
+                 {"ExecMainCode", "2"},
+                 {"ExecMainStatus", "9"}});
+    if (!job.empty()) unit["Job"] = "7";
+    return has_failed_unasked(unit, job);
+  };
+  EXPECT_TRUE(has_failed({}));
+  EXPECT_TRUE(has_failed({}, "start running"));
+  EXPECT_FALSE(has_failed({}, "stop running"));
+  EXPECT_FALSE(has_failed({}, "restart running"));
+  EXPECT_FALSE(has_failed({{"ActiveState", "failed"}}, "start waiting"));
+  EXPECT_FALSE(has_failed({{"Result", "success"}}));
+  EXPECT_FALSE(has_failed({{"ExecMainStatus", "15"}}));
 }
 
 TEST(Guard, blocks_a_start_with_an_exit_status_that_the_unit_does_not_treat_as_success) {

@@ -71,6 +71,18 @@ class RecordCommandsTest(RunTest):
         pathlib.Path(f"{self.store}.away").touch()
         check(harness.NOBODY, "is not responding", "status")
 
+    def test_handover_does_not_take_the_holders_request_for_an_unfailed_spare_for_its_own(self):
+        # The holder a renews once. The work has failed on b, which responds only to its own name.
+        script = self.write("""#!/bin/sh
+case $1,$3 in
+read,) cat "$STORE"; sed -i s/nonce=1/nonce=2/ "$STORE" ;;
+swap,*asks=b*) echo holder=b.1,token=8,wait_ms=5000,nonce=3 >"$STORE" ;;
+esac
+""")
+        self.store.write_text("holder=a.1,token=7,wait_ms=5000,nonce=1,asks=any-unfailed\n")
+        self.check(0, "mail is on b", "handover", "b", "--elector", script, "--name", "mail",
+                   "--timeout", "5s")
+
     def test_try_elector_accepts_a_correct_script_and_diagnoses_broken_ones(self):
         compare = SCRIPT.partition("  flock 9\n")[2].partition("\n")[0]
         # Use unequal delays. Otherwise two racing swaps might write at the same moment, only one

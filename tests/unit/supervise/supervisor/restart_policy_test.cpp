@@ -81,7 +81,7 @@ TEST(RestartPolicy, retries_a_failover_without_waiting_for_the_start_timeout_aga
 
 TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_if_no_check_has_passed) {
   RestartPolicy policy = started_policy();
-  EXPECT_FALSE(policy.on_command_exit(Instant{6s}, 0));
+  EXPECT_FALSE(policy.on_command_exit(Instant{6s}, os::RunResult{0}));
   policy.on_command_start(Instant{7s});
   EXPECT_EQ(moves_after(policy, Instant{7s}), 4s);
 }
@@ -89,7 +89,7 @@ TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_if_no_check_ha
 TEST(RestartPolicy, resets_the_start_timeout_on_a_restart_after_a_check_has_passed) {
   RestartPolicy policy = started_policy();
   EXPECT_FALSE(policy.on_check_result(Instant{2s}, true));
-  EXPECT_FALSE(policy.on_command_exit(Instant{100s}, 1));
+  EXPECT_FALSE(policy.on_command_exit(Instant{100s}, os::RunResult{1}));
   policy.on_command_start(Instant{101s});
   EXPECT_EQ(moves_after(policy, Instant{101s}), 10s);
 }
@@ -152,10 +152,10 @@ TEST(RestartPolicy, measures_the_uptime_of_a_command_from_its_latest_start) {
   RestartPolicy policy{false, 10s};
   policy.on_turn_start();
   policy.on_command_start(Instant{});
-  EXPECT_FALSE(policy.on_command_exit(Instant{12s}, 1));
+  EXPECT_FALSE(policy.on_command_exit(Instant{12s}, os::RunResult{1}));
   for (int i = 1; i <= 3; ++i) {
     policy.on_command_start(Instant{i * 20s});
-    EXPECT_EQ(policy.on_command_exit(Instant{i * 20s + 1s}, 1), i == 3);
+    EXPECT_EQ(policy.on_command_exit(Instant{i * 20s + 1s}, os::RunResult{1}), i == 3);
   }
 }
 
@@ -163,7 +163,7 @@ TEST(RestartPolicy, measures_the_uptime_of_a_command_from_its_latest_start) {
 /// policy asks for a failover.
 bool fails(RestartPolicy& policy, int exit_code = 1, Duration ran = 10ms) {
   policy.on_command_start(Instant{});
-  return policy.on_command_exit(Instant{ran}, exit_code);
+  return policy.on_command_exit(Instant{ran}, os::RunResult{exit_code});
 }
 
 TEST(RestartPolicy, backs_off_exponentially_while_no_other_machine_takes_over) {

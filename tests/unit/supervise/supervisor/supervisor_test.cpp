@@ -158,15 +158,18 @@ class LateCrash : public Supervised {
   /// Ends the current run. Returns true if that makes the supervisor offer the work.
   bool exits_after(Duration uptime, int exit_code = 1) {
     in.now += uptime;
-    offer = step(ProgramExited{.kind = ProgramKind::command, .exit_code = exit_code}).offer;
+    const Effects effects =
+        step(ProgramExited{.kind = ProgramKind::command, .exit_code = exit_code});
+    offer = effects.offer;
+    takers = effects.takers;
     return offer.has_value();
   }
   /// Lets the command crash after each of these times. Returns an `o` for each crash that led to an
-  /// offer, and a dot for every other one.
+  /// offer, a `u` if that was only for unfailed machines, and a dot for every other one.
   std::string offers_after(const std::vector<Duration>& uptimes) {
     std::string offers;
     for (const Duration uptime : uptimes) {
-      offers += exits_after(uptime) ? 'o' : '.';
+      offers += !exits_after(uptime) ? '.' : takers == LeaseSource::Takers::any ? 'o' : 'u';
       if (offer) step(Supervisor::OfferAnswered{.cause = *offer});
       step(Timer::start);
     }
@@ -182,6 +185,7 @@ class LateCrash : public Supervised {
   }
 
   std::optional<GiveUpCause> offer;
+  LeaseSource::Takers takers{};
 };
 
 TEST_F(LateCrash, offers_the_work_at_every_third_crash) {
@@ -242,12 +246,43 @@ TEST_F(LateCrash, refused_offer_changes_neither_the_state_nor_the_backoff) {
   EXPECT_EQ(supervisor.condition(in.now).state, names::ServiceState::running);
 }
 
-TEST_F(LateCrash, moves_the_work_at_most_once_in_10_min) {
+TEST_F(LateCrash, offers_the_work_only_to_unfailed_machines_for_10_min_after_a_move) {
   offers_after({12s, 12s});
   ASSERT_TRUE(exits_after(12s));
   step(Supervisor::OfferAnswered{.cause = *offer, .is_taken = true});
   begin_new_turn();
-  EXPECT_EQ(offers_after({100s, 100s, 100s, 100s, 100s, 89s, 10s, 10s}), ".......o");
+  EXPECT_EQ(offers_after({100s, 100s, 100s, 100s, 100s, 99s, 10s, 10s, 10s}), "..u..u..o");
+}
+
+TEST_F(LateCrash, unit_that_never_became_active_has_failed_to_start_however_long_that_took) {
+  in.waits_for_unit = true;
+  exits_after(1min, 0);
+  step(Timer::start);
+  EXPECT_EQ(offers_after({11s, 3min}), "..");
+  in.now += 11s;
+  EXPECT_THAT(step(Supervisor::LeaseChanged{}).log, ::testing::IsEmpty());
+  EXPECT_EQ(supervisor.condition(in.now).state, names::ServiceState::failing);
+  ASSERT_TRUE(exits_after(0s));
+  EXPECT_EQ(offer, GiveUpCause::crash_loop);
+
+  step(Supervisor::OfferAnswered{.cause = *offer});
+  step(Timer::start);
+  in.now += 11s;
+  EXPECT_FALSE(supervisor.is_healthy(in.now));
+  in.waits_for_unit = false;
+  EXPECT_THAT(step(Supervisor::LeaseChanged{}).log.at(0).message,
+              ::testing::HasSubstr("has recovered"));
+  EXPECT_TRUE(supervisor.is_healthy(in.now));
+}
+
+TEST_F(LateCrash, unit_that_succeeds_before_it_is_seen_active_has_not_failed) {
+  settings.unit = "batch.service";
+  in.waits_for_unit = true;
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_FALSE(exits_after(2s, 0));
+    step(Timer::start);
+  }
+  EXPECT_TRUE(supervisor.is_healthy(in.now));
 }
 
 TEST_F(LateCrash, can_move_the_work_soon_after_a_move_for_another_reason) {
@@ -441,6 +476,22 @@ TEST_F(WarmCommand, releases_the_service_when_it_exits_and_restarts_after_the_le
   step(ProgramExited{.kind = ProgramKind::on_duck});
   step(keeper::WorkEnded{});
   EXPECT_TRUE(supervisor.is_clean());
+}
+
+TEST_F(WarmCommand, lowers_its_machines_rank_only_if_it_crashes_while_active) {
+  const auto is_demoted_by = [this](int exit_code) {
+    Supervisor copy = supervisor;
+    static_cast<void>(
+        copy.step(in, ProgramExited{.kind = ProgramKind::command, .exit_code = exit_code}));
+    EXPECT_EQ(copy.stand_aside().recent_failover(in.now), nullptr);
+    return copy.stand_aside().demotion().until == in.now + 10min;
+  };
+  get_lease();
+  EXPECT_FALSE(is_demoted_by(1));
+  step(Timer::start);
+  EXPECT_TRUE(is_demoted_by(1));
+  EXPECT_FALSE(is_demoted_by(0));
+  EXPECT_FALSE(is_demoted_by(143));
 }
 
 TEST_F(WarmCommand, releases_the_service_if_it_exits_just_before_the_work_begins) {
