@@ -53,7 +53,7 @@ struct UnitProblems {
   std::vector<std::string> risks{};  ///< The risks in the unit's settings, each as a sentence.
   int stray_starts = 0;  ///< How many times a unit has started here while this machine was a spare.
   std::string stray_message{};  ///< The error message about the latest such start.
-  /// A sentence on an init script that is active although its daemon has exited. Empty: none is.
+  /// A sentence on an init script that is active although it has no daemon. Empty: none is.
   std::string lost_daemon{};
   bool operator==(const UnitProblems&) const = default;
 };

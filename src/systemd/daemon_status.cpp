@@ -2,11 +2,22 @@
 
 #include <algorithm>
 #include <bit>
+#include <string_view>
 
 #include "os/text_file.hpp"
 #include "systemd/systemd.hpp"
 
 namespace duckduckgoose::systemd {
+namespace {
+
+/// Debian's init-d-script supplies `status` to the scripts that use it.
+bool mentions_status(const std::string& script, std::string_view form) {
+  constexpr std::size_t script_size_max = std::size_t{1} << 20;
+  const std::string text = os::read_or_empty(script, script_size_max);
+  return text.contains(form) || text.contains("init-d-script");
+}
+
+}  // namespace
 
 std::string init_script_of(const UnitProperties& unit) {
   const std::string source = property_of(unit, "SourcePath");
@@ -18,14 +29,16 @@ std::string init_script_of(const UnitProperties& unit) {
 std::optional<bool> is_daemon_running(const std::string& script) {
   constexpr int seconds = 2;
   constexpr int not_running_max = 3;
-  constexpr std::size_t script_size_max = std::size_t{1} << 20;
-  // A script might treat an unknown action as `start`. Debian's init-d-script supplies `status`.
-  const std::string text = os::read_or_empty(script, script_size_max);
-  if (!text.contains("status") && !text.contains("init-d-script")) return std::nullopt;
+  // A script might treat an unknown action as `start`.
+  if (!mentions_status(script, "status")) return std::nullopt;
   const std::vector<std::string> environment{"PATH=" + std::string{standard_path},
                                              std::string{skips_redirect}};
   const auto code = run_program({script, "status"}, environment, seconds).exit_code;
   return code && *code <= not_running_max ? std::optional{*code == 0} : std::nullopt;
+}
+
+bool denies_daemon(const std::string& script) {
+  return mentions_status(script, "status)") && is_daemon_running(script) == false;
 }
 
 bool DaemonStatus::has_died(Instant now, const UnitProperties& unit,

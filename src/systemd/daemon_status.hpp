@@ -20,6 +20,10 @@ namespace duckduckgoose::systemd {
 /// Runs the script's `status` action. None: it has not said whether its daemon is running.
 [[nodiscard]] std::optional<bool> is_daemon_running(const std::string& script);
 
+/// True if the script is known to have a `status` action, and that denies that the daemon is
+/// running. Other scripts print their usage, and exit with the same codes.
+[[nodiscard]] bool denies_daemon(const std::string& script);
+
 /// Decides from an init script's `status` action that its daemon has died, which systemd does not
 /// notice. Many scripts have no such action, or one that is wrong, so a script is believed only if
 /// it has said that the daemon is running since the unit started.

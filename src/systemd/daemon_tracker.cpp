@@ -5,6 +5,15 @@
 #include "systemd/systemd.hpp"
 
 namespace duckduckgoose::systemd {
+namespace {
+
+/// The time is counted from the end of the start, so that neither an earlier run nor a slow start
+/// command passes for a daemon.
+Duration active_since(const UnitProperties& unit) {
+  return Duration{leading_number(property_of(unit, "ActiveEnterTimestampMonotonic"))};
+}
+
+}  // namespace
 
 bool is_init_script(const UnitProperties& unit) {
   return property_of(unit, "Type") == "forking" ||
@@ -22,12 +31,13 @@ bool DaemonTracker::observe(bool has_process, Duration uptime) {
   return std::exchange(has_process_, has_process) && !has_process;
 }
 
-/// The time is counted from the end of the start, so that neither an earlier run nor a slow start
-/// command passes for a daemon.
 bool DaemonTracker::has_lost_daemon(const UnitProperties& unit) const {
-  const Duration active_since{leading_number(property_of(unit, "ActiveEnterTimestampMonotonic"))};
+  return is_idle(unit) && daemon_at_ >= active_since(unit) + daemon_time;
+}
+
+bool DaemonTracker::is_idle(const UnitProperties& unit) const {
   return property_of(unit, "SubState") == "exited" && !has_process_ &&
-         daemon_at_ >= active_since + daemon_time;
+         idle_at_ >= active_since(unit) + daemon_time;
 }
 
 }  // namespace duckduckgoose::systemd

@@ -28,6 +28,9 @@ class DaemonTracker {
   [[nodiscard]] bool observe(bool has_process, Duration uptime);
   /// True if the unit has had a daemon since it last started, and is now active without a process.
   [[nodiscard]] bool has_lost_daemon(const UnitProperties& unit) const;
+  /// True if the unit has been active for `daemon_time` and has no process. It might never have had
+  /// a daemon, because many scripts exit with 0 if their program or its settings are missing.
+  [[nodiscard]] bool is_idle(const UnitProperties& unit) const;
 
  private:
   bool is_tracking_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -124,6 +125,16 @@ bool has_start_failed_by_itself(const UnitProperties& unit, std::string_view job
          std::ranges::none_of(commands_of(unit, "ExecStop"), has_run);
 }
 
+/// See "Process Exit Codes" in systemd.exec(5).
+bool has_started_nothing(const UnitProperties& unit) {
+  constexpr std::int64_t exit_exec = 203;
+  auto first = commands_of(unit, "ExecStartPre");
+  if (first.empty()) first = commands_of(unit, "ExecStart");
+  return !first.empty() && !first.front().ignores_errors &&
+         leading_number(first.front().status.value_or("")) == exit_exec &&
+         commands_of(unit, "ExecStartPost").empty();
+}
+
 std::vector<Words> repeatable_stop_commands(const UnitProperties& unit, std::string_view files) {
   constexpr std::string_view key = "ExecStop=";
   const Words settings = service_settings(files);
@@ -149,6 +160,7 @@ std::vector<Words> repeatable_stop_commands(const UnitProperties& unit, std::str
 
 bool run_skipped_stop(const UnitProperties& unit, Words environment) {
   if (!has_start_failed_by_itself(unit, job_of(unit))) return false;
+  if (has_started_nothing(unit)) return true;
   const SystemctlResult files = systemctl({"cat", "--", property_of(unit, "Id")});
   const auto commands = repeatable_stop_commands(unit, files.is_ok ? files.output : "");
   const auto timeout = std::chrono::ceil<std::chrono::seconds>(

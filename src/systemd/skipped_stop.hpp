@@ -15,13 +15,17 @@ namespace duckduckgoose::systemd {
 /// the result of job_of().
 [[nodiscard]] bool has_start_failed_by_itself(const UnitProperties& unit, std::string_view job);
 
+/// True if systemd could not execute the first start command, as after `apt remove`. ExecStop= is
+/// then likely to be missing too, and has nothing to stop.
+[[nodiscard]] bool has_started_nothing(const UnitProperties& unit);
+
 /// The words of the unit's own ExecStop= commands. `files` is the output of `systemctl cat`. Empty:
 /// the recorder cannot run them as systemd would, for example because they need another user.
 [[nodiscard]] std::vector<std::vector<std::string>> repeatable_stop_commands(
     const UnitProperties& unit, std::string_view files);
 
-/// Runs the skipped commands with the unit's `environment`, if both of the above permit that. True:
-/// all of them have succeeded.
+/// Runs the skipped commands with the unit's `environment`, if the above permit that. True: all of
+/// them have succeeded, or none was needed.
 [[nodiscard]] bool run_skipped_stop(const UnitProperties& unit,
                                     std::vector<std::string> environment);
 

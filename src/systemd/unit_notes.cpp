@@ -20,6 +20,7 @@
 #include "os/runner_unit.hpp"
 #include "os/thread.hpp"
 #include "raft/text.hpp"
+#include "systemd/daemon_status.hpp"
 #include "systemd/drop_in.hpp"
 #include "systemd/unit_guard.hpp"
 #include "systemd/unit_sandbox.hpp"
@@ -118,6 +119,13 @@ std::string lost_daemon_text(const Unit& unit) {
       "the daemon of {} has exited, although the unit is still active; run `systemctl restart {}` "
       "on that machine, "
       "and add a health check (DUCK_HEALTH) so that the service fails over",
+      unit.name, config::shell_quote(unit.name));
+}
+
+std::string missing_daemon_text(const Unit& unit) {
+  return fmt::format(
+      "{0} is active, but it has no process and its `status` action says that it is not running; "
+      "see `journalctl -u {1}` on that machine, fix the cause and run `systemctl restart {1}`",
       unit.name, config::shell_quote(unit.name));
 }
 
@@ -353,6 +361,8 @@ bool UnitWatcher::poll(bool with_dependencies, const std::stop_token& stop) {
     if (!has_health_check_) daemons_[i].on_poll(state);
     if (daemons_[i].has_lost_daemon(state)) {
       others.lost_daemon = lost_daemon_text(unit);
+    } else if (daemons_[i].is_idle(state) && denies_daemon(init_script_of(state))) {
+      others.lost_daemon = missing_daemon_text(unit);
     } else if (std::string note = note_on_work(unit, state); !note.empty()) {
       others.risks.push_back(std::move(note));
     }

@@ -42,7 +42,9 @@ ExecStart=/sbin/start-stop-daemon -Sbm --pidfile /run/%N.pid --startas /usr/loca
 ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 """
 # The only action of the init script that is not in the unit itself.
-STATUS_ACTION = "#!/bin/sh\n/sbin/start-stop-daemon --status --pidfile /run/${0##*/}.pid\n"
+STATUS_ACTION = """#!/bin/sh
+case $1 in status) /sbin/start-stop-daemon --status --pidfile /run/${0##*/}.pid; esac
+"""
 ONESHOT_SECTION = "Oneshot and RemainAfterExit units"
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
 # While its hold file exists, this systemctl is as slow as systemd with several reloads queued.
@@ -75,6 +77,9 @@ UNITS = {
     "guessed": INIT_SCRIPT.replace("RemainAfterExit=yes\n", "").replace(
         "/usr/local/bin/work %N daemon", "/bin/sleep 1000")
     + "[Unit]\nSourcePath=/etc/init.d/guessed\n",
+    "hollow": INIT_SCRIPT.replace("ExecStart=", "ExecStart=true ")
+    + "[Unit]\nSourcePath=/etc/init.d/hollow\n",
+    "removed": ONESHOT.replace("/usr/local/bin/work", "/opt/removed"),
     "lingering": "[Service]\nExecStart=sh -c 'work %N daemon & exec sleep 1000'\n",
     "typo": ONESHOT + "ExecStart=test %H != a\n",
     "tidy": ONESHOT + "ExecStartPre=false\nExecStopPost=true\n",
@@ -298,6 +303,20 @@ class Case:
         self.run_on_a()
         self.a.run("duckduckgoose wait --name asked --running; kill -KILL $(</run/asked.pid)")
         self.until_lines(["a begin", "a begin"])
+
+    def hollow(self) -> None:
+        """The init script exits with 0, but has not started its daemon."""
+        self.a.run("install -D status-action /etc/init.d/hollow")
+        self.start()
+        harness.until("the service is unhealthy", lambda: 'name_healthy{name="hollow"} 0'
+                      in self.a.run("curl --silent localhost:4001/metrics"), 2 * harness.LIMIT)
+        self.until_finding("hollow.service is active, but it has no process")
+
+    def removed(self) -> None:
+        """Only b has the program, so a can run neither ExecStart= nor ExecStop=."""
+        self.b.run("install work /opt/removed")
+        self.start()
+        self.until_lines(["b begin"])
 
     def guessed(self) -> None:
         """The crash of an init script's daemon does not count as exit code 0."""

@@ -35,6 +35,7 @@ class TrackedScript : public testing::Test {
     return polls;
   }
   [[nodiscard]] bool is_reported() const { return tracker_.has_lost_daemon(unit_); }
+  [[nodiscard]] bool is_idle() const { return tracker_.is_idle(unit_); }
   [[nodiscard]] bool is_reported_once_empty() {
     pass(1, false);
     set_state("active", "exited");
@@ -95,6 +96,17 @@ TEST_F(TrackedScript, is_reported_only_until_it_stops_or_restarts) {
   EXPECT_FALSE(is_reported());
   finish_start();
   EXPECT_FALSE(is_reported_once_empty());
+}
+
+TEST_F(TrackedScript, is_idle_without_a_process_10_s_after_its_start) {
+  finish_start();
+  set_state("active", "exited");
+  pass(9, false);
+  EXPECT_FALSE(is_idle());
+  pass(1, false);
+  EXPECT_TRUE(is_idle());
+  pass(1, true);
+  EXPECT_FALSE(is_idle());
 }
 
 TEST(DaemonTracker, tracks_only_init_scripts) {

@@ -88,6 +88,20 @@ TEST(SkippedStop, is_run_only_if_the_start_command_has_exited_by_itself) {
   }
 }
 
+TEST(SkippedStop, is_not_needed_if_the_first_start_command_could_not_be_executed) {
+  const std::string missing = command("up", "203/EXEC");
+  EXPECT_TRUE(has_started_nothing({{"ExecStart", missing}}));
+  EXPECT_TRUE(has_started_nothing({{"ExecStartPre", missing}, {"ExecStart", command("up")}}));
+  for (const UnitProperties& it : std::vector<UnitProperties>{
+           {{"ExecStart", command("up", "1")}},
+           {{"ExecStart", command("up", "0") + missing}},
+           {{"ExecStart", command("up", "203", true) + command("up", "1")}},
+           {{"ExecStartPre", command("up", "0")}, {"ExecStart", missing}},
+           {{"ExecStart", missing}, {"ExecStartPost", command("up", "0")}}}) {
+    EXPECT_FALSE(has_started_nothing(it)) << testing::PrintToString(it);
+  }
+}
+
 TEST(SkippedStop, is_run_only_if_it_needs_no_user_variable_or_sandbox) {
   using Commands = std::vector<std::vector<std::string>>;
   const auto commands_for = [](const std::string& shown, const std::string& lines) {
