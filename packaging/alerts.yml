@@ -148,6 +148,15 @@ groups:
             Run `duckduckgoose status --name {{ $labels.name }}` on {{ $labels.instance }} to find
             the cause.
 
+      # Only the goose exports this metric, so it has a gap when the goose changes.
+      - alert: DuckDuckGooseJobFailing
+        expr: max by (job, name) (last_over_time(duckduckgoose_job_failing[1m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cron job {{ $labels.name }} is failing in {{ $labels.job }}"
+          description: "Run `duckduckgoose status --all` to see what has happened to its latest run."
+
       # The next three alerts apply to runners that use an external store and --probe-port.
       - alert: DuckDuckGooseNoRunner
         expr: max by (job) (up) == 0 and on (job) last_over_time(duckduckgoose_store_up[7d])

@@ -40,7 +40,7 @@ std::uint64_t next_run(const JobRecord& record, Duration clock) {
 
 /// Records a skipped run. Returns false if another machine has already skipped the same run (J3).
 bool note_skip(JobRecord& record, const JobRequest& request, Duration began, Duration clock) {
-  if (request.now) return true;
+  if (request.now || request.start_error) return true;
   if (record.skipped && began <= *record.skipped + join_window(request.period))
     return record.skipped_on == request.node;
   record.skipped = clock;
@@ -53,9 +53,12 @@ bool note_skip(JobRecord& record, const JobRequest& request, Duration began, Dur
 void finish(JobRecord& record, const JobRequest& request, Duration clock) {
   const bool is_accepted =
       request.run == record.run && !record.exit_code && request.token >= record.token;
-  if (request.exit_code == 0 && (is_accepted || record.succeeded < clock - request.age))
+  if (request.exit_code == 0 && (is_accepted || record.succeeded < clock - request.age)) {
     record.succeeded = clock;
+    record.failures = 0;
+  }
   if (!is_accepted) return;
+  record.excused = false;
   record.exit_code = request.exit_code;
   record.lasted = request.lasted;
 }
@@ -80,6 +83,7 @@ JobVerdict start_attempt(JobRecord& record, const JobRequest& request, const Job
   record.node = request.node;
   record.address = request.address;
   record.started = clock;
+  record.start_error.reset();
   return JobVerdict::start;
 }
 
@@ -97,13 +101,39 @@ JobVerdict advance_run(JobRecord& record, const JobRequest& request, const JobLe
   return is_running && lease.is_certain ? running : waiting;
 }
 
+/// Records why a run that is due might never finish (J14, J15).
+void note_obstacles(JobRecord& record, const JobRequest& request, bool is_disabled) {
+  if (record.exit_code) return;
+  if (!request.service.empty()) record.excused = is_disabled;
+  if (record.attempts == 0 && request.start_error) record.start_error = request.start_error;
+}
+
+/// The number of failed runs in a row, if no further attempt of the latest run follows.
+std::uint8_t final_failures(const JobRecord& record, Duration clock, const JobLease& lease) {
+  using enum RunState;
+  const RunState state = record.state(clock, lease);
+  const bool counts = !record.excused && record.failures < failures_max &&
+                      (state == failed || state == interrupted || state == missed);
+  return static_cast<std::uint8_t>(record.failures + (counts ? 1 : 0));
+}
+
 }  // namespace
 
 RunState JobRecord::state(Duration clock, const JobLease& lease) const {
   using enum RunState;
   if (exit_code) return exit_code == 0 ? RunState::succeeded : failed;
   if (attempts > 0) return might_run(*this, lease) ? running : interrupted;
+  if (start_error && !excused) return failed;
   return clock > invoked + join_window(period) ? missed : waiting;
+}
+
+/// A run that --now has started does not wait for other machines (J11).
+bool JobRecord::is_failing(Duration clock, const JobLease& lease, bool is_awaited) const {
+  const bool can_be_joined = !scheduled && clock <= invoked + join_window(period);
+  const bool is_over =
+      exit_code || attempts >= attempts_max || (lease.is_certain && !is_awaited && !can_be_joined);
+  const int count = is_over ? final_failures(*this, clock, lease) : failures;
+  return count >= (period >= rare_period ? 1 : failures_max);
 }
 
 bool JobRecord::is_unused(Duration clock) const {
@@ -124,7 +154,7 @@ void JobTable::limit_clock_lead(Duration lead) {
   clock = std::min(clock, certain + clock_lead_max);
 }
 
-JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
+JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease, bool is_disabled) {
   JobResponse response{.number = request.number, .clock = clock};
   const auto respond = [&response](JobVerdict verdict, std::string why = {}) {
     response.verdict = verdict;
@@ -159,8 +189,10 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
                .invoked = began,
                .scheduled = request.now ? std::optional{record->scheduled.value_or(record->invoked)}
                                         : std::nullopt,
-               .succeeded = record->succeeded};
+               .succeeded = record->succeeded,
+               .failures = is_known ? final_failures(*record, clock, lease) : std::uint8_t{0}};
   }
+  note_obstacles(*record, request, is_disabled);
   response.verdict = advance_run(*record, request, lease, clock);
   if (request.exit_code && request.token < record->token)
     response.why = "the job had already started again on " + record->address;

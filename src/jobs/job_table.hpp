@@ -9,7 +9,7 @@
 
 #include "base/types.hpp"
 
-/// The records of scheduled jobs (docs/protocol.md, rules J1 to J9). A job holds its name like a
+/// The records of scheduled jobs (docs/protocol.md, rules J1 to J15). A job holds its name like a
 /// service, and that lease alone keeps two copies from overlapping. The records only say whether a
 /// run is still due, so losing one can at worst repeat a run.
 namespace duckduckgoose::jobs {
@@ -27,6 +27,10 @@ inline constexpr Duration retention_min = std::chrono::days{35};
 inline constexpr Duration clock_lead_max = std::chrono::days{1};
 /// The limit of JobTable::clock, which must fit into a JSON integer.
 inline constexpr Duration clock_max = std::chrono::years{250};
+
+/// From this period on, one failed run makes a job `failing`. Other jobs need two in a row.
+inline constexpr Duration rare_period = std::chrono::hours{1};
+inline constexpr std::uint8_t failures_max = 2;
 
 /// The size limit of JobRequest::killed.
 inline constexpr std::size_t killed_bytes_max = 64;
@@ -54,7 +58,10 @@ struct JobRequest {
   std::optional<Token> token{};
   std::optional<std::uint8_t> exit_code{};  ///< Set if the attempt has finished.
   Duration lasted{0};                       ///< How long the finished attempt took.
-  bool now = false;  ///< The invocation has --now, so it is not a scheduled one.
+  bool now = false;       ///< The invocation has --now, so it is not a scheduled one.
+  std::string service{};  ///< The service that the job follows. Empty: none.
+  /// Set if the invocation cannot execute the job's program: the exit code for that (J15).
+  std::optional<std::uint8_t> start_error{};
   // The notes on a finished attempt (J13).
   std::string killed{};       ///< The names of the background processes that had to be killed.
   bool service_down = false;  ///< The job exited with 0, but its service did not keep running.
@@ -130,9 +137,16 @@ struct JobRecord {
   // The notes on the finished attempt, as in JobRequest.
   std::string killed{};
   bool service_down = false;
+  /// How many earlier runs have failed since the last success, up to `failures_max` (J14).
+  std::uint8_t failures = 0;
+  bool excused = false;  ///< The run is unfinished, and its service was last seen disabled.
+  std::optional<std::uint8_t> start_error{};  ///< As in JobRequest, until an attempt starts.
   bool operator==(const JobRecord&) const = default;
 
   [[nodiscard]] RunState state(Duration clock, const JobLease& lease) const;
+  /// True if enough runs have failed to raise an alarm (J14). `is_awaited`: an invocation is still
+  /// waiting to make an attempt.
+  [[nodiscard]] bool is_failing(Duration clock, const JobLease& lease, bool is_awaited) const;
   /// True if the job is no longer invoked (J9).
   [[nodiscard]] bool is_unused(Duration clock) const;
 };
@@ -148,8 +162,9 @@ struct JobTable {
 
   [[nodiscard]] const JobRecord* find(const std::string& name) const;
   /// Applies a request at the time `clock`. The response must not be sent until a quorum has saved
-  /// the table (J6).
-  [[nodiscard]] JobResponse decide(const JobRequest& request, const JobLease& lease);
+  /// the table (J6). `is_disabled` refers to the request's service.
+  [[nodiscard]] JobResponse decide(const JobRequest& request, const JobLease& lease,
+                                   bool is_disabled = false);
   void advance(Duration elapsed) { clock = std::min(clock + elapsed, clock_max); }
   /// Turns the clock back if it is too far ahead of both the records and the slowest voter's clock,
   /// which is `lead` behind it. One wrong wall clock must not make the cluster forget its jobs

@@ -20,6 +20,8 @@ constexpr Duration explain_interval = std::chrono::milliseconds{500};
 /// How long the notes can delay the exit. It includes the time that background processes get.
 constexpr Duration notes_timeout = std::chrono::seconds{5};
 constexpr Duration notes_retry_delay = std::chrono::milliseconds{250};
+/// How long an invocation without its program tries to report that. It covers an election.
+constexpr Duration start_error_timeout = std::chrono::seconds{5};
 constexpr int cancelled_exit_code = exit_code::signalled + SIGINT;
 
 static_assert(os::process_names_bytes_max <= jobs::killed_bytes_max);
@@ -217,6 +219,10 @@ void ScheduledJob::explain_wait() {
   if (has_ended_) return;
   explain_timer_ = loop_.timer_at(net::Loop::now() + explain_interval, [this] { explain_wait(); });
   if (invocation_.attempt() > 0) return explain_timer_.cancel();
+  if (schedule_.start_error) {
+    if (!node_.is_connected() || net::Loop::now() >= began_at_ + start_error_timeout) exit_with({});
+    return;
+  }
   if (!schedule_.expects_node && !node_.is_connected() &&
       invocation_.state() == Invocation::State::joining) {
     return exit_with(
@@ -243,6 +249,8 @@ void ScheduledJob::explain_wait() {
 void ScheduledJob::apply_effects(const Invocation::Effects& effects) {
   if (has_ended_) return;
   for (const Transition& it : effects.transitions) log_.transition(it);
+  if (schedule_.start_error && invocation_.state() != Invocation::State::joining)
+    return exit_with({});
   timer_.cancel();
   if (effects.wake_at) {
     timer_ = loop_.timer_at(*effects.wake_at,
@@ -250,6 +258,8 @@ void ScheduledJob::apply_effects(const Invocation::Effects& effects) {
   }
   if (effects.send) {
     last_request_ = *effects.send;
+    last_request_.service = schedule_.service;
+    last_request_.start_error = schedule_.start_error;
     node_.send(last_request_);
   }
   if (effects.was_interrupted) on_interrupted();
@@ -324,7 +334,7 @@ void ScheduledJob::exit_with(ProcessExit exit) {
         "job's output, and use `set -o pipefail` so that a failure in a pipeline fails the job",
         settings_.name, schedule_.service));
   }
-  on_end_(std::move(exit));
+  on_end_(schedule_.start_error ? ProcessExit{*schedule_.start_error, {}} : std::move(exit));
 }
 
 }  // namespace duckduckgoose::runner

@@ -69,6 +69,9 @@ struct Schedule {
   std::function<void(const std::string& message)> inform = [](const std::string&) {};
   bool runs_now = false;  ///< --now.
   std::string service{};  ///< --name. Empty: the job can run on any machine.
+  /// Set if the job's program cannot be executed here: the exit code for that. The invocation then
+  /// only reports this, and leaves the run to other machines.
+  std::optional<std::uint8_t> start_error{};
   /// How late the service's runner might notice that the service has stopped.
   Duration service_lag = std::chrono::seconds{2};
   /// How late it usually notices that. A successful job waits only this long, because every run

@@ -35,7 +35,8 @@ BOOST_DESCRIBE_ENUM(JobVerdict, unconfirmed, stale, waiting, running, start, fin
                     skipped, refused)
 BOOST_DESCRIBE_STRUCT(JobRequest, (),
                       (number, name, invocation, period, age, clock, run, token, exit_code, lasted,
-                       now, killed, service_down, after, previous, node, address))
+                       now, service, start_error, killed, service_down, after, previous, node,
+                       address))
 BOOST_DESCRIBE_STRUCT(JobResponse, (),
                       (number, verdict, clock, run, attempt, why, age, address, exit_code, early,
                        quiet, yields))
@@ -130,6 +131,8 @@ template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::node> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::now> = true;
+template <>
+inline constexpr bool omit_if_default<&jobs::JobRequest::service> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::killed> = true;
 template <>

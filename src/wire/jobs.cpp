@@ -13,11 +13,13 @@ BOOST_DESCRIBE_ENUM(RunState, waiting, running, succeeded, failed, interrupted, 
 BOOST_DESCRIBE_STRUCT(JobRecord, (),
                       (name, period, run, invocation, invoked, scheduled, skipped, skipped_on,
                        attempts, token, node, address, started, exit_code, lasted, succeeded,
-                       killed, service_down))
+                       killed, service_down, failures, excused, start_error))
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
 std::optional<std::string> validate(const JobRequest& request) {
   if (!names::is_valid_name(request.name)) return "invalid job name";
+  if (!request.service.empty() && !names::is_valid_name(request.service))
+    return "invalid service name";
   if (request.period < period_min || request.period > wire::duration_max) return "invalid period";
   if (request.run > wire::integer_max / 2) return "invalid run";
   if (request.address.size() > wire::address_bytes_max) return "the address is too long";
@@ -43,7 +45,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(JobStatus, (),
                       (name, state, period_ms, invoked, invoked_ms, attempts, id, address, started,
-                       lasted_ms, exit_code, last_success, skipped, killed, service_down))
+                       lasted_ms, exit_code, last_success, skipped, killed, service_down, failing))
 BOOST_DESCRIBE_STRUCT(JobList, (), (jobs))
 BOOST_DESCRIBE_STRUCT(JobTableCall, (), (term, table))
 BOOST_DESCRIBE_STRUCT(JoinedRun, (), (name, invocation, run, began, failed))
@@ -59,6 +61,12 @@ template <>
 inline constexpr bool json::omit_if_default<&jobs::JobRecord::killed> = true;
 template <>
 inline constexpr bool json::omit_if_default<&jobs::JobRecord::service_down> = true;
+template <>
+inline constexpr bool json::omit_if_default<&jobs::JobRecord::failures> = true;
+template <>
+inline constexpr bool json::omit_if_default<&jobs::JobRecord::excused> = true;
+template <>
+inline constexpr bool json::omit_if_default<&JobStatus::failing> = true;
 template <>
 inline constexpr bool json::omit_if_default<&JobStatus::killed> = true;
 template <>

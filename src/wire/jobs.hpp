@@ -38,6 +38,7 @@ struct JobStatus {
   // The notes on the finished attempt, as in jobs::JobRequest.
   std::string killed{};
   bool service_down = false;
+  bool failing = false;  ///< See jobs::JobRecord::is_failing().
 
   /// True if the latest run might be incomplete, whatever its exit code.
   [[nodiscard]] bool is_in_doubt() const { return !killed.empty() || service_down; }

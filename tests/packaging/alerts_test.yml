@@ -618,6 +618,24 @@ tests:
                 1% of lease renewals had only 150ms or less to spare. The network, the machine or
                 its disk is slow.
 
+  - name: A failing job stays an alert while the goose changes, and resolves after a success.
+    interval: 10s
+    input_series:
+      - series: duckduckgoose_job_failing{job="pond", instance="a", name="backup"}
+        values: 0 1 stale
+      - series: duckduckgoose_job_failing{job="pond", instance="b", name="backup"}
+        values: _ _ _ 1 0x10
+    alert_rule_test:
+      - {eval_time: 0s, alertname: DuckDuckGooseJobFailing}
+      - eval_time: 20s
+        alertname: DuckDuckGooseJobFailing
+        exp_alerts:
+          - exp_labels: {job: pond, name: backup, severity: warning}
+            exp_annotations:
+              summary: The cron job backup is failing in pond
+              description: Run `duckduckgoose status --all` to see what has happened to its latest run.
+      - {eval_time: 2m, alertname: DuckDuckGooseJobFailing}
+
   - name: Two geese with one token. With two tokens one of them was scraped earlier.
     interval: 5s
     input_series:

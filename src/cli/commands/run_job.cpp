@@ -42,8 +42,7 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   for (const auto& done : {config::check_name(config.name, config::UppercasePolicy::refused,
                                               "--job: invalid job name"),
                            try_assign(port_for_job(values), config.port),
-                           try_assign(values.choice(Opt::contain), level),
-                           config::check_program(call.program.front())}) {
+                           try_assign(values.choice(Opt::contain), level)}) {
     if (!done) return done;
   }
   config.priority = names::priority_default;
@@ -57,13 +56,8 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   return {};
 }
 
-}  // namespace
-
-Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
-  ServiceConfig config;
-  if (auto can = read_job(call, config); !can) return std::unexpected(can.error());
-  auto schedule = read_schedule(call.values, exit_code_elsewhere);
-  if (!schedule) return std::unexpected(schedule.error());
+Expected<int> take_part(const ParsedCommand& call, ServiceConfig& config,
+                        runner::Schedule schedule) {
   auto settings = prepare_runner(call, config, {});
   if (!settings) return std::unexpected(settings.error());
   // Without this check, the invocation would start a run that it cannot carry out.
@@ -78,7 +72,7 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
                   "crontab, with `-- runuser -u USER -- CMD`",
                   config.name);
   }
-  settings->schedule = *std::move(schedule);
+  settings->schedule = std::move(schedule);
   // `kill -9` might hit both the keeper and the runner. No unit cleans up
   // after a job, and the node might be unable to see its processes.
   os::Containment& containment = settings->workload->programs.containment;
@@ -91,6 +85,21 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
   if (watchdog_id > 0) waitpid(watchdog_id, nullptr, 0);
   if (exit_code != 0) return refuse(exit_code, {});
   return exit_code::success;
+}
+
+}  // namespace
+
+Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
+  ServiceConfig config;
+  if (auto can = read_job(call, config); !can) return std::unexpected(can.error());
+  auto schedule = read_schedule(call.values, exit_code_elsewhere);
+  if (!schedule) return std::unexpected(schedule.error());
+  const auto has_program = config::check_program(call.program.front());
+  if (!has_program)
+    schedule->start_error = static_cast<std::uint8_t>(has_program.error().exit_code);
+  auto result = take_part(call, config, *std::move(schedule));
+  if (!has_program) return std::unexpected(has_program.error());
+  return result;
 }
 
 }  // namespace duckduckgoose::cli

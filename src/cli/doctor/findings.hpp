@@ -126,7 +126,9 @@ void note_services(const ProbedNodes& members, Findings& found);
 void note_lapses(const Evidence& evidence, Findings& found);
 /// Adds a note for each disabled service.
 void note_disabled_services(const ProbeResults& results, Findings& found);
-/// Adds a note for each job whose latest run failed, and then for each whose run was missed.
+/// Finds jobs whose runs have failed, until a run succeeds.
+void find_failing_jobs(const Evidence& evidence, Findings& found);
+/// Adds a note for each other job whose latest run failed, and then for each whose run was missed.
 void note_job_problems(const ProbeResults& results, Findings& found);
 /// Adds a note for each job whose latest run might be incomplete.
 void note_job_doubts(const ProbeResults& results, Findings& found);

@@ -212,6 +212,9 @@ void show_jobs(wire::MetricsWriter& out, const StatusInputs& inputs) {
        "1 if the job's latest run might be incomplete, because its background processes were "
        "killed or its service went down.",
        [](auto& it) { return it.is_in_doubt() ? 1U : 0U; });
+  each("duckduckgoose_job_failing",
+       "1 if the job's runs have failed, or no machine has completed them, until a run succeeds.",
+       [](auto& it) { return it.failing ? 1U : 0U; });
   out.gauge("duckduckgoose_job_state",
             "Always 1; the labels give the latest run's state and node.");
   for (const auto& it : jobs) {

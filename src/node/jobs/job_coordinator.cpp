@@ -12,23 +12,28 @@ using jobs::JobVerdict;
 constexpr std::size_t pending_max = 1024;
 /// The delay before retrying a call if the voter has not seen this term yet or is not connected.
 constexpr Duration call_retry_delay = std::chrono::milliseconds{20};
+/// A waiting invocation repeats its request every second.
+constexpr Duration waiting_timeout = std::chrono::seconds{5};
 
-wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobLease lease) {
+wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobLease lease,
+                          bool is_awaited) {
   const auto ago = [clock](Duration time) { return std::max(clock - time, Duration{0}); };
   const auto wall_time = [&ago, now = wall_now()](Duration time) {
     return std::max(wire::WallTime{},
                     std::chrono::floor<std::chrono::milliseconds>(now - ago(time)));
   };
-  wire::JobStatus status{.name = job.name,
-                         .state = job.state(clock, lease),
-                         .period_ms = ms_of(job.period),
-                         .invoked = wall_time(job.invoked),
-                         .invoked_ms = ms_of(ago(job.invoked)),
-                         .attempts = job.attempts,
-                         .exit_code = job.exit_code,
-                         .last_success = job.succeeded.transform(wall_time),
-                         .killed = job.killed,
-                         .service_down = job.service_down};
+  wire::JobStatus status{
+      .name = job.name,
+      .state = job.state(clock, lease),
+      .period_ms = ms_of(job.period),
+      .invoked = wall_time(job.invoked),
+      .invoked_ms = ms_of(ago(job.invoked)),
+      .attempts = job.attempts,
+      .exit_code = job.exit_code || job.excused ? job.exit_code : job.start_error,
+      .last_success = job.succeeded.transform(wall_time),
+      .killed = job.killed,
+      .service_down = job.service_down,
+      .failing = job.is_failing(clock, lease, is_awaited)};
   if (job.skipped > job.invoked + jobs::join_window(job.period))
     status.skipped = wall_time(*job.skipped);
   if (job.exit_code) status.lasted_ms = ms_of(job.lasted);
@@ -55,7 +60,9 @@ wire::JobList JobCoordinator::list() {
   wire::JobList list;
   for (const jobs::JobRecord& it : all.jobs) {
     if (it.is_unused(all.clock)) continue;
-    list.jobs.push_back(status_of(it, all.clock, granter_.lease_on_job(it.name)));
+    const auto awaited = awaited_until_.find(it.name);
+    const bool is_awaited = awaited != awaited_until_.end() && net::Loop::now() < awaited->second;
+    list.jobs.push_back(status_of(it, all.clock, granter_.lease_on_job(it.name), is_awaited));
   }
   return list;
 }
@@ -143,12 +150,22 @@ void JobCoordinator::apply(Pending& pending) {
   pending.response = {.verdict = JobVerdict::waiting};
   if (!pending.request) return;
   const std::vector<jobs::JobRecord> before = table().jobs;
-  pending.response = table_.decide(*pending.request, granter_.lease_on_job(pending.request->name));
+  const jobs::JobRequest& request = *pending.request;
+  pending.response = table_.decide(request, granter_.lease_on_job(request.name),
+                                   engine_.config().find_disabled(request.service) != nullptr);
+  note_waiting(request, pending.response->verdict);
   if (pending.response->verdict == JobVerdict::stale) return;
   // The table that was read might be on only one voter, so it has to be written back as well.
   if (table_.jobs != before || table_.stamp.term != term_)
     table_.stamp = {.term = term_, .version = table_.stamp.version + 1};
   pending.needed_stamp = table_.stamp;
+}
+
+void JobCoordinator::note_waiting(const jobs::JobRequest& request, JobVerdict verdict) {
+  const Instant now = net::Loop::now();
+  std::erase_if(awaited_until_, [now](const auto& it) { return it.second <= now; });
+  if (!request.start_error && (verdict == JobVerdict::waiting || verdict == JobVerdict::running))
+    awaited_until_[request.name] = now + waiting_timeout;
 }
 
 /// Reads the voter's table, or brings it up to date.

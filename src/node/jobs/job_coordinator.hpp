@@ -51,6 +51,7 @@ class JobCoordinator {
   [[nodiscard]] bool has_quorum(const std::function<bool(const Voter&)>& holds);
   [[nodiscard]] std::string why_refused(const std::optional<jobs::JobRequest>& request);
   void apply(Pending& pending);
+  void note_waiting(const jobs::JobRequest& request, jobs::JobVerdict verdict);
   void call(NodeId id);
   void on_reply(Voter& voter, const std::optional<ConfigVersion>& written,
                 const wire::Reply& reply);
@@ -71,6 +72,8 @@ class JobCoordinator {
   bool is_loaded_ = false;
   std::uint64_t last_call_ = 0;
   std::list<Pending> pending_;
+  /// For each job with a waiting invocation, when that invocation counts as gone.
+  std::map<std::string, Instant> awaited_until_;
   net::Timer timer_;
 };
 

@@ -102,6 +102,19 @@ TEST(StatusAllText, lists_failed_and_missed_jobs_before_other_notes) {
   EXPECT_THAT(codes, testing::ElementsAre("job_failed", "job_missed", "settings", "job_in_doubt"));
 }
 
+TEST(StatusAllText, reports_a_failing_job_as_a_finding_instead_of_a_note) {
+  using enum jobs::RunState;
+  ProbeResults results = test::three_nodes();
+  results.jobs = std::vector<wire::JobStatus>{
+      {.name = "audit", .state = running, .attempts = 1, .failing = true},
+      {.name = "backup", .state = failed, .attempts = 1, .exit_code = 1, .failing = true}};
+  EXPECT_TRUE(collect_notes(results).empty());
+  const auto findings = diagnose(results);
+  ASSERT_EQ(findings.size(), 2U);
+  EXPECT_THAT(findings[0].what, testing::HasSubstr("audit has not succeeded since a failed run"));
+  EXPECT_THAT(findings[1].what, testing::ContainsRegex("exit code 1.*`--now`.*Remove a job"));
+}
+
 TEST(StatusAllText, summarises_goose_changes_in_the_last_24_hours) {
   ProbeResults results = test::three_nodes();
   const wire::WallTime now{std::chrono::milliseconds{now_ms}};

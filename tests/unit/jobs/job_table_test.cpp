@@ -22,11 +22,30 @@ class Jobs : public ::testing::Test {
     if (request.period == Duration{0}) request.period = 24h;
     if (request.invocation == 0) request.invocation = ++invocations;
     request.clock = table.clock;
-    return table.decide(request, {.token = token, .is_certain = true});
+    return table.decide(request, {.token = token, .is_certain = true}, is_disabled);
+  }
+  /// Starts the next scheduled run, and returns the request that has started its first attempt.
+  JobRequest start_run(Duration period = 24h) {
+    table.advance(period);
+    const JobRequest request{
+        .period = period, .run = send({.period = period}).run, .token = Token{invocations}};
+    EXPECT_EQ(send(request, request.token).verdict, start);
+    return request;
+  }
+  void finish(JobRequest request, std::uint8_t exit_code) {
+    request.exit_code = exit_code;
+    EXPECT_EQ(send(request, request.token).verdict, finished);
+  }
+  [[nodiscard]] bool is_failing(std::optional<Token> token = {}, bool is_awaited = false) const {
+    return table.jobs.front().is_failing(table.clock, {token, true}, is_awaited);
+  }
+  [[nodiscard]] RunState state() const {
+    return table.jobs.front().state(table.clock, {.is_certain = true});
   }
 
   JobTable table;
   std::uint64_t invocations = 0;
+  bool is_disabled = false;
 };
 
 TEST_F(Jobs, window_for_joining_a_run_is_half_the_period_and_at_most_an_hour) {
@@ -88,6 +107,72 @@ TEST_F(Jobs, forgotten_job_does_not_reuse_run_numbers) {
   const std::uint64_t next = send({.after = run}).run;
   EXPECT_EQ(send({.after = run}).run, next)
       << "expected the second machine to join the run that the first one created";
+}
+
+TEST_F(Jobs, hourly_job_is_failing_from_one_failed_run_until_a_run_succeeds) {
+  finish(start_run(1h), 1);
+  EXPECT_TRUE(is_failing());
+  const JobRequest next = start_run(1h);
+  EXPECT_TRUE(is_failing(next.token));
+  finish(next, 0);
+  EXPECT_FALSE(is_failing());
+}
+
+TEST_F(Jobs, frequent_job_is_failing_only_after_two_failed_runs_in_a_row) {
+  for (const std::uint8_t exit_code : std::array<std::uint8_t, 3>{1, 0, 1}) {
+    finish(start_run(59min), exit_code);
+    EXPECT_FALSE(is_failing());
+  }
+  for (int i = 0; i < 3; ++i) {
+    finish(start_run(59min), 1);
+    EXPECT_TRUE(is_failing());
+  }
+  EXPECT_EQ(table.jobs.front().failures, failures_max);
+}
+
+TEST_F(Jobs, interrupted_run_counts_once_no_further_attempt_can_follow) {
+  const JobRequest attempt = start_run();
+  EXPECT_FALSE(is_failing()) << "a late machine can still join the run";
+  table.advance(2h);
+  EXPECT_FALSE(is_failing(attempt.token));
+  EXPECT_FALSE(is_failing({}, true));
+  EXPECT_TRUE(is_failing());
+}
+
+TEST_F(Jobs, run_counts_immediately_after_its_third_interruption) {
+  JobRequest attempt = start_run();
+  for (const Token token : {Token{100}, Token{101}}) {
+    attempt.token = token;
+    ASSERT_EQ(send(attempt, token).verdict, start);
+  }
+  EXPECT_FALSE(is_failing(attempt.token));
+  EXPECT_TRUE(is_failing({}, true));
+}
+
+TEST_F(Jobs, missed_run_counts_unless_its_service_was_disabled) {
+  for (const bool it : {true, true, false}) {
+    is_disabled = it;
+    static_cast<void>(send({.service = "db"}));
+    EXPECT_FALSE(is_failing());
+    EXPECT_FALSE(table.jobs.front().is_failing(table.clock + 24h, {}, false))
+        << "a new goose has not yet heard from the invocations";
+    table.advance(24h);
+    EXPECT_EQ(is_failing(), !it);
+  }
+}
+
+TEST_F(Jobs, run_without_a_program_has_failed_unless_another_machine_starts_it) {
+  finish(start_run(), 0);
+  EXPECT_EQ(send({.start_error = 127}).verdict, finished);
+  EXPECT_EQ(state(), RunState::succeeded);
+  table.advance(24h);
+  const JobRequest attempt{.run = send({.start_error = 127}).run, .token = Token{100}};
+  EXPECT_EQ(state(), RunState::failed);
+  EXPECT_FALSE(is_failing());
+  EXPECT_TRUE(table.jobs.front().is_failing(table.clock + 2h, {.is_certain = true}, false));
+  ASSERT_EQ(send(attempt, attempt.token).verdict, start);
+  static_cast<void>(send({.start_error = 127}, attempt.token));
+  EXPECT_EQ(table.jobs.front().start_error, std::nullopt);
 }
 
 TEST_F(Jobs, superseded_attempt_counts_as_a_success_but_does_not_finish_the_run) {

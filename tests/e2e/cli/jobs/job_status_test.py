@@ -76,11 +76,11 @@ class Status(JobTest):
         for words in [], ["--all"]:
             self.assertEqual(json.loads(node.command("status", *words, "--json")[1])["jobs"], [])
 
-    def test_a_successful_run_clears_the_status_note_about_a_failed_job(self) -> None:
+    def test_a_successful_run_clears_the_finding_about_a_failed_job(self) -> None:
         self.assertEqual(self.call(self.b, "exit 3")[0], 3)
-        self.assertEqual(len(self.notes()), 1)
+        self.assertEqual(len(self.notes("findings")), 1)
         self.assertEqual(self.call(self.b, "true")[0], 0)
-        self.assertEqual(self.notes(), [])
+        self.assertEqual(self.notes("findings"), [])
 
 
 class ElectionTimeout(JobTest):

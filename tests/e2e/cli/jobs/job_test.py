@@ -87,8 +87,8 @@ class JobTest(RunnersTest):
         jobs = self.ask(node or self.a, "/jobs")["jobs"]
         return next((it for it in jobs if it["name"] == self.name), {})
 
-    def notes(self) -> list[str]:
-        notes = self.a.survey()["notes"]
+    def notes(self, key: str = "notes") -> list[str]:
+        notes = self.a.survey()[key]
         return [f"{it['code']} {it['what']}" for it in notes if self.name in it["what"]]
 
 
@@ -98,7 +98,20 @@ class Runs(JobTest):
         results = sorted((it.wait(), it.words()) for it in everyone)
         self.assertEqual(results, [(ELSEWHERE, ""), (ELSEWHERE, ""), (255, "out\nerr\n")])
         self.assertEqual([attempt for _, attempt, _ in self.starts()], [1])
-        self.assertRegex("".join(self.notes()), r"^job_failed .* failed on .*\(exit code 255\)")
+        self.assertRegex("".join(self.notes("findings")),
+                         r"^job_failing .* failed on .*\(exit code 255\)")
+        self.assertEqual(self.call(self.a, options="--now")[0], 0)
+        self.assertEqual(self.notes("findings"), [])
+
+    def test_machine_without_the_program_records_a_failure_that_others_can_undo(self) -> None:
+        words = [*self.words_for(self.a, "")[:-3], "/no/such/program"]
+        self.assert_refused(harness.call(*words), 127, "/no/such/program")
+        self.assertEqual((self.record()["state"], self.record()["exit_code"]), ("failed", 127))
+        self.assertEqual(self.notes("findings"), [])
+        self.assertEqual(self.call(self.b), (0, "", ""))
+        self.assertEqual(self.record()["state"], "succeeded")
+        self.assert_refused(harness.call("only", "--now", *words[1:]), 127, "/no/such/program")
+        harness.until("the run is a finding", lambda: self.notes("findings"))
 
     def test_passes_its_input_to_the_command(self) -> None:
         self.assertEqual(self.call(self.b, "cat", typed="text"), (0, "text", ""))

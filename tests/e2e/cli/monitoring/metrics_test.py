@@ -104,7 +104,8 @@ class Docs(harness.ClusterTest):
     WITH_NAMES = (
         stand_ins("gauge", '{name="mail"}', "name_is_goose", "name_healthy", "name_running",
                   "name_spare", "name_expects_spare", "name_disabled", "name_state",
-                  "name_settings", "job_state", "job_in_doubt", "store_up", "store_refuses")
+                  "name_settings", "job_state", "job_in_doubt", "job_failing", "store_up",
+                  "store_refuses")
         + stand_ins("counter", '{name="mail"}', "name_failures", "name_lapses", "name_changes"))
     WITH_JOBS = "".join(f"# TYPE {PREFIX}{name} gauge\n# UNIT {PREFIX}{name} seconds\n"
                         f"# HELP {PREFIX}{name} Of a job.\n"
