@@ -47,9 +47,7 @@ using HandoverEvaluator = std::function<Expected<int>(const Expected<net::Client
                                                                 TargetNode node);
 
 /// Waits for services that have left the machine `from` to run elsewhere. `before` has their status
-/// from before the move. With --timeout, the wait lasts until `end`. Otherwise the timeout of
-/// `node` starts again, and extra_wait_time() is added. Fails with exit code 1 if a service has
-/// failed (see MovedService). Does nothing with --no-verify.
+/// from before the move. See MoveVerifier::await(). Does nothing with --no-verify.
 [[nodiscard]] Expected<void> verify_moves(const Values& values, TargetNode node, NodeId from,
                                           std::span<const wire::ServiceStatus> before,
                                           std::chrono::steady_clock::time_point end);
@@ -61,6 +59,9 @@ void warn_if_unverified(const Values& values, const wire::ServiceStatus& before)
 /// can take that long. 0: no service has a delay, or the user specified --timeout.
 [[nodiscard]] Duration extra_wait_time(const Values& values,
                                        std::span<const wire::ServiceStatus> services);
+
+/// How long the next turn can take to show once a service is free.
+inline constexpr Duration takeover_margin = std::chrono::seconds{1};
 
 /// The time from now until `end`, in whole seconds: "35 s".
 [[nodiscard]] std::string time_until(std::chrono::steady_clock::time_point end);

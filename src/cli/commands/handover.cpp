@@ -20,8 +20,6 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr Duration handover_poll_interval = std::chrono::milliseconds{100};
-/// How long the next turn can take to show once the service is free.
-constexpr Duration takeover_margin = std::chrono::seconds{1};
 
 /// Builds the response that the node would have sent had it waited for the handover to finish.
 Expected<net::ClientResponse> outcome(const wire::HandoverRequest& request,

@@ -34,6 +34,8 @@ class MovedService {
   [[nodiscard]] bool is_settled() const { return is_settled_; }
   /// True if the last report placed the service on the machine that it was to leave.
   [[nodiscard]] bool is_back() const { return is_back_; }
+  /// True if the service has neither run nor failed on another machine yet.
+  [[nodiscard]] bool is_starting() const { return !is_settled_ && !is_back_ && failure().empty(); }
   /// True if the service has failed, but its latest attempt was alive in the last report.
   [[nodiscard]] bool might_recover() const { return is_attempt_alive_ && !failure_.empty(); }
   /// What has gone wrong, with the machine and the cause. Empty: nothing, or it has been overcome.

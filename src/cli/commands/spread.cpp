@@ -1,6 +1,7 @@
 #include "cli/commands/spread.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 
 #include "cli/base/terminal.hpp"
@@ -9,6 +10,7 @@
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/move_verifier.hpp"
 #include "names/messages.hpp"
 #include "wire/ids.hpp"
 
@@ -75,6 +77,48 @@ Expected<NameList> carry_out(const Values& values, const TargetNode& target,
   return done ? fetch_services(target) : std::unexpected(done.error());
 }
 
+/// Verifies the moves while later ones are under way, because each takes a second. A machine gets
+/// a second service only after its first has run there.
+class SpreadChecks {
+ public:
+  SpreadChecks(const Values& values, const TargetNode& node)
+      : verifier_{values, node}, timeout_{node.timeout} {}
+
+  /// `before` and `after` are the lists of services around the move.
+  void add(const ServiceMove& move, const NameList& before, const NameList& after) {
+    const auto service = std::ranges::find(before, move.name, &wire::ServiceStatus::name);
+    if (service->state == names::ServiceState::running) {
+      verifier_.add(*service, move.from.id);
+      if (!trusted_.contains(move.to.id)) on_trial_.insert(move.to.id);
+    }
+    verifier_.update(after);
+  }
+
+  [[nodiscard]] bool must_wait_before(const ServiceMove& move) const {
+    return on_trial_.contains(move.to.id) || !verifier_.first_failure().empty();
+  }
+
+  /// A service that has recovered counts as a failure too, because its first machine is suspect.
+  [[nodiscard]] Expected<void> await() {
+    if (auto done = verifier_.await(std::chrono::steady_clock::now() + timeout_); !done)
+      return done;
+    if (!verifier_.first_failure().empty()) {
+      return refuse(
+          exit_code::no,
+          "{}; it has recovered since, but fix the cause before you run this command again",
+          verifier_.first_failure());
+    }
+    trusted_.merge(std::exchange(on_trial_, {}));
+    return {};
+  }
+
+ private:
+  MoveVerifier verifier_;
+  Duration timeout_;
+  std::set<NodeId> on_trial_;  ///< The machines whose first move has not been verified yet.
+  std::set<NodeId> trusted_;
+};
+
 }  // namespace
 
 std::optional<ServiceMove> next_move(const NameList& names, const ForbiddenMoves& forbidden) {
@@ -112,10 +156,16 @@ Expected<int> run_spread(const ParsedCommand& call) {
   auto services = fetch_services(*by_operator);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   ForbiddenMoves forbidden;
+  SpreadChecks checks{call.values, *by_operator};
   while (services) {
     if (const auto why = why_no_grants(*services)) return refuse(exit_code::try_again, *why);
     const auto move = next_move(*services, forbidden);
     if (!move) break;
+    if (checks.must_wait_before(*move)) {
+      if (const auto done = checks.await(); !done) return std::unexpected(done.error());
+      services = fetch_services(*by_operator);
+      continue;
+    }
     const auto priority = [&](const wire::WaitingNode& node) {
       return priority_of(call.values, node, move->name);
     };
@@ -128,8 +178,10 @@ Expected<int> run_spread(const ParsedCommand& call) {
                  address_or_id(move->to));
     }
     forbidden.moved_services.insert(move->name);
-    services = carry_out(call.values, *by_operator, *move);
+    const auto before = std::exchange(services, carry_out(call.values, *by_operator, *move));
+    if (services) checks.add(*move, *before, *services);
   }
+  if (const auto done = checks.await(); !done) return std::unexpected(done.error());
   if (!services) return std::unexpected(services.error());
   if (!is_quiet)
     print_line(services->empty() ? "there are no services" : distribution_text(*services));

@@ -201,7 +201,8 @@ const std::vector<Command> everyday_table{
          "With --name, move that service to another machine; the goose does not change. The "
          "service is stopped first, and can move only to a spare (a machine that is waiting "
          "for it). If the service was running, the command then waits until it has run there for "
-         "1 s, and exits with code 1 if it fails.\n\n"
+         "1 s. It exits with code 1 if the service fails, and with 75 if it is still starting "
+         "after 2 min.\n\n"
          "With --elector, send the request to the external store of `run --elector` instead "
          "of a node. NODE is then the name of a machine, as shown by `status --elector`.",
      .options =
@@ -232,8 +233,8 @@ const std::vector<Command> everyday_table{
          "`duckduckgoose status --all` first.\n\n"
          "The exit code is 1 if a service fails on its new machine, or if it cannot move, for "
          "example because its spare is not ready or a member is unreachable. The node then stays "
-         "cordoned. The exit code is 75 if a service has not stopped in time, but 0 if it is still "
-         "starting when the time is up. By default, the stop and the start each get 15 s, plus any "
+         "cordoned. The exit code is 75 if a service has not stopped or started in time. By "
+         "default, the stop gets 15 s and the start 2 min, each plus any "
          "takeover delay. An explicit --timeout limits the whole command.",
      .options = concat_options({std::array{Opt::no_verify}, client_options}),
      .examples = {{"duckduckgoose cordon", "Cordon the local node"},
@@ -289,8 +290,9 @@ const std::vector<Command> everyday_table{
          "Services never fail back automatically: a machine that rejoins gets none, and the "
          "machine that was set up first has all of them. A service is not moved between "
          "machines that have different values of `run --priority`.\n\n"
-         "--timeout applies to each move. The exit code is 75 if a service has not moved in "
-         "time.",
+         "--timeout applies to each move. The command stops at the first failure. The exit code is "
+         "then 1 if a service has failed on its new machine, and 75 if it has not moved or started "
+         "in time.",
      .options = {Opt::node, Opt::secret_file, Opt::insecure, Opt::timeout, Opt::quiet},
      .examples = {{"duckduckgoose spread", "Rebalance all services"}},
      .timeout = wait_timeout,

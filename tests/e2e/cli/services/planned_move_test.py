@@ -155,11 +155,25 @@ class PlannedMove(ServiceTest):
             self.assertEqual(self.hand_over("--to", self.b.address, *AMPLE)[::2], (0, ""))
             self.assertGreaterEqual(self.entry()["state_ms"], 1000)
 
-    def test_service_that_is_still_starting_gets_only_a_warning(self):
+    def test_service_that_is_still_starting_is_not_a_success(self):
         self.begin("--health", "false", "--start-timeout", "80s")
-        code, _, err = self.hand_over(*BRIEF)
-        self.assertEqual(code, 0, err)
-        self.assertIn(f"{self.name} is still starting", err)
+        self.make_c_the_goose()
+        handover = self.hand_over(*BRIEF)
+        self.assertEqual(self.a.command("cordon", "--no-verify")[0], 0)
+        for code, _, err in handover, self.a.command("cordon", *BRIEF):
+            self.assertEqual((code, "handover" in err), (harness.TRY_AGAIN, False), err)
+            self.assertIn(f"run `duckduckgoose wait --name {self.name} --running`", err)
+
+    def test_start_is_followed_beyond_the_default_timeout(self):
+        self.begin("--health", f"test -e {self.switch}", "--start-timeout", "80s")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            handover = pool.submit(self.hand_over)
+            harness.until("the service has been starting for 17 s", lambda: (
+                (it := self.entry()).get("state") == "starting" and it["state_ms"] > 17_000))
+            self.switch.touch()
+            code, out, err = handover.result()
+        self.assertEqual((code, err), (0, ""))
+        self.assertRegex(out, f"waiting up to .* for {self.name} to start")
 
     def test_service_that_ends_by_itself_is_not_a_failure(self):
         self.begin("--once", cmd=["sleep", "0.5"])

@@ -45,6 +45,24 @@ class Spread(unittest.TestCase):
         self.assertEqual(asked.count("/names/x/status"), 5,
                          "expected `spread` to poll until the service has moved")
 
+    def test_machine_gets_no_second_service_if_its_first_fails(self):
+        before = [name(it, A, B, state="running") for it in "xyzw"]
+        starting = [name("x", B, A, state="starting", token=2), *before[1:]]
+        failing = [name("x", B, A, state="failing", why="it crashed", token=2), *before[1:]]
+        elsewhere = [name("x", A, B, state="running", token=3), *before[1:]]
+        (code, out, err), _ = self.spread(before, starting, failing, elsewhere)
+        self.assertEqual((code, out), (1, "moving x from localhost:1 to localhost:2\n"))
+        self.assertIn("x failed on localhost:2: it crashed; it has returned", err)
+
+    def test_last_move_is_verified_and_a_recovery_does_not_hide_its_failure(self):
+        before = [name(it, A, B, state="running") for it in "xy"]
+        starting, failing, running = (
+            [name("x", B, A, state=it, state_ms=1000, token=2), before[1]]
+            for it in ("starting", "failing", "running"))
+        self.assertEqual(self.spread(before, starting, running)[0][::2], (0, ""))
+        code, _, err = self.spread(before, starting, failing, running)[0]
+        self.assertEqual((code, "it has recovered since" in err), (1, True), err)
+
     def test_reports_why_no_machine_can_take_a_service(self):
         why = "the goose b:4001 is of an older release"
         done, asked = self.spread([name("x", A, B), name("y", None, B, cause=why)])
