@@ -168,6 +168,13 @@ struct Report {
   std::string vip_unusable{};
   /// The state is `failing`, but the command is running, so the service might still recover.
   bool command_alive = false;
+  /// With `waiting`: the last turn in which the service could not start here, if it has not run
+  /// since.
+  std::optional<Token> failed_token{};
+  /// With `running`: an operator moved the service away during the first of these turns, while it
+  /// was healthy, and it ran here at the first attempt in the second.
+  std::optional<Token> left_token{};
+  std::optional<Token> returned_token{};
   bool operator==(const Report&) const = default;
 };
 

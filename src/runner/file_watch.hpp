@@ -2,22 +2,23 @@
 
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "log/log.hpp"
 #include "net/loop.hpp"
+#include "runner/settings.hpp"
 
 namespace duckduckgoose::runner {
 
-/// Calls Settings::check_file once a minute in another thread, so that a hung mount costs no lease.
+/// Calls Settings::check_file at startup and then once a minute. It does so in another thread, so
+/// that a hung mount costs no lease.
 class FileWatch {
  public:
-  /// Does nothing if `check` is empty. `on_change` is called from the loop when warning() changes.
-  FileWatch(net::Loop& loop, Log& log, std::function<std::string()> check,
+  /// Does nothing if `check` is empty. `on_change` is called from the loop when problems() changes.
+  FileWatch(net::Loop& loop, Log& log, std::function<FileProblems()> check,
             std::function<void()> on_change);
 
   /// The result of the last check that has finished.
-  [[nodiscard]] const std::string& warning() const { return warning_; }
+  [[nodiscard]] const FileProblems& problems() const { return problems_; }
 
  private:
   struct Result;
@@ -26,11 +27,12 @@ class FileWatch {
 
   net::Loop& loop_;
   Log& log_;
-  std::function<std::string()> check_;
+  std::function<FileProblems()> check_;
   std::function<void()> on_change_;
   std::shared_ptr<Result>
       pending_;  ///< The result that a thread fills in. Null: there is no thread.
-  std::string warning_;
+  FileProblems problems_;
+  bool had_program_ = false;  ///< The previous check found the program.
   net::Timer timer_;
 };
 

@@ -452,9 +452,11 @@ void RunnerProcess::report_state() {
   if (std::exchange(grace_warning_, warning) != warning && !warning.empty())
     log_.warn("setting", warning);
   names::Report report = report_of(facts());
-  failed_start_.amend(report, net::Loop::now(), driver_->supervisor().stand_aside().demotion());
+  failed_start_.amend(report, net::Loop::now(), driver_->supervisor().stand_aside().demotion(),
+                      *lease_source_);
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
-  if (!file_watch_.warning().empty()) report.notes.push_back(file_watch_.warning());
+  if (const std::string& it = file_watch_.problems().warning; !it.empty())
+    report.notes.push_back(it);
   lease_source_->report(report);
   run_change_hook();
   // While the on-duck hook is still due, the record of its previous run stays.
@@ -478,6 +480,7 @@ RunnerFacts RunnerProcess::facts() const {
           .waits_for_library = library_ && !library_->has_program(),
           .library_wants_delay = library_ && library_->wants_delay(),
           .units = unit_news_,
+          .lacks_program = file_watch_.problems().lacks_program,
           .is_stopping = is_stopping_};
 }
 

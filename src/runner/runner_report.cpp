@@ -49,6 +49,12 @@ std::string late_crash_text(const RunnerFacts& facts, Instant now) {
   return facts.driver.supervisor().service().late_crash_text(now);
 }
 
+/// A readiness check that fails says more, and might be waiting for the program to appear.
+bool is_spare_without_program(const RunnerFacts& facts) {
+  return facts.lacks_program && !facts.lease_source.standing().is_disabled &&
+         (!facts.ready_check || facts.ready_check->is_ready());
+}
+
 /// Why this machine might be unable to run the service, as a sentence. Empty: no known reason.
 std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
@@ -76,6 +82,9 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     return supervisor.service().crash_loop_text(now);
   } else if (activity_of(facts.lease_source) == Activity::absent) {
     return no_program_text(facts);
+  } else if (is_spare_without_program(facts)) {
+    return "the program in CMD is missing or cannot be executed; run `duckduckgoose validate` on "
+           "that machine to see why";
   }
   if (!facts.unit.trouble.empty()) return facts.unit.trouble;
   // The last poll can predate a handover, after which the daemon no longer matters.

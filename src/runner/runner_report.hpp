@@ -25,6 +25,7 @@ struct RunnerFacts {
   bool waits_for_library = false;        ///< The --warm command has not called ddg_join() yet.
   bool library_wants_delay = false;      ///< The --warm command has asked for a takeover delay.
   const std::optional<UnitNews>& units;  ///< None: the service has no UNIT=.
+  bool lacks_program = false;            ///< See FileProblems.
   bool is_stopping = false;              ///< The runner is about to exit.
 };
 

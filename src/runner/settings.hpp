@@ -58,6 +58,13 @@ struct UnitProblems {
   bool operator==(const UnitProblems&) const = default;
 };
 
+/// The result of Settings::check_file.
+struct FileProblems {
+  std::string warning{};  ///< A sentence on a change to the service file. Empty: there is none.
+  bool lacks_program = false;  ///< The shell could not start the service's command.
+  bool operator==(const FileProblems&) const = default;
+};
+
 /// The settings of `only --job`.
 struct Schedule {
   Duration period{};
@@ -108,9 +115,9 @@ struct Settings {
   std::string failure_socket{};  ///< The same, for the news that a unit has failed.
   /// Returns the unit's current problems. It must not block. Empty: there is no unit.
   std::function<UnitProblems()> unit_problems{};
-  /// Returns a warning if the service file has changed. It can block, and is called in a thread
-  /// that might outlive the runner. Empty: there is no service file.
-  std::function<std::string()> check_file{};
+  /// Checks the service file, and the program that it names. It can block, and is called in a
+  /// thread that might outlive the runner. Empty: there is no service file.
+  std::function<FileProblems()> check_file{};
   /// Reports whether this runner has no lease and is not stopping its units. It must not block.
   std::function<void(bool is_spare)> set_spare{};
   /// Records whether the on-duck hook has failed, so that this is known after the runner exits.

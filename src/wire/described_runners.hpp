@@ -9,7 +9,8 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, fingerprints, cordoned, unready, stranded,
                        unhealthy_token, abandoned_token, stop_failed, delay, units, gave_up,
-                       vip_unusable, command_alive, work_ms))
+                       vip_unusable, command_alive, failed_token, left_token, returned_token,
+                       work_ms))
 
 namespace json {
 

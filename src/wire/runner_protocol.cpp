@@ -17,7 +17,8 @@ BOOST_DESCRIBE_STRUCT(NodeHello, (),
                        problems))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, fingerprints, unready, reaped,
-                       unhealthy_token, units, stranded, gave_up, vip_unusable, command_alive))
+                       unhealthy_token, units, stranded, gave_up, vip_unusable, command_alive,
+                       failed_token, left_token, returned_token))
 BOOST_DESCRIBE_STRUCT(Problem, (), (text, count))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))

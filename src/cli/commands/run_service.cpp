@@ -12,6 +12,7 @@
 #include "config/change_hook.hpp"
 #include "config/error_output.hpp"
 #include "config/ignored_settings.hpp"
+#include "config/shell_warnings.hpp"
 #include "os/memory.hpp"
 #include "os/process/change_hook.hpp"
 #include "systemd/unit_record.hpp"
@@ -35,6 +36,13 @@ void warn_if_others_can_write(const ParsedCommand& call, const std::string& path
                         fmt::format("another user can write {0}, and so run any command as root; "
                                     "check the file, then run `chown root {0} && chmod go-w {0}`",
                                     path));
+}
+
+/// An on-goose hook might install or mount the program.
+runner::FileProblems check_file(const config::ServiceFile& file, bool has_on_goose_hook) {
+  return {.warning = config::changed_file_warning(file),
+          .lacks_program = !has_on_goose_hook &&
+                           !config::validate_command(file.command, false, local_machine()).empty()};
 }
 
 }  // namespace
@@ -62,8 +70,10 @@ Expected<int> run_service(const ParsedCommand& call) {
   if (!settings) return refusal(settings.error());
   if (*on_change) settings->on_change = std::bind_front(os::notify_change, **on_change);
   for (const std::string& it : config.file.warnings) settings->workload->warn(it);
-  if (!config.file.path.empty())
-    settings->check_file = std::bind_front(config::changed_file_warning, config.file);
+  if (!config.file.path.empty()) {
+    const bool has_hook = !settings->workload->programs.on_goose.empty();
+    settings->check_file = std::bind_front(check_file, config.file, has_hook);
+  }
   if (systemd::is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
     config::print_problem(&call.command, call.values, LogLevel::warn,
                           os::not_enabled_warning(name));

@@ -117,7 +117,10 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
                       .units = std::move(report.units),
                       .gave_up = report.gave_up,
                       .vip_unusable = std::move(report.vip_unusable),
-                      .command_alive = report.command_alive},
+                      .command_alive = report.command_alive,
+                      .failed_token = report.failed_token,
+                      .left_token = report.left_token,
+                      .returned_token = report.returned_token},
                      runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
   if (work_ms_.contains(name)) runner.status.work_ms = work_ms_.at(name);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 
 #include "cli/doctor/findings.hpp"
 #include "os/exit_code.hpp"
@@ -88,6 +89,30 @@ TEST(StatusAllText, says_how_to_test_a_spare_on_which_the_service_has_failed) {
   failed.state = names::ServiceState::aside;
   failed.unready = true;
   EXPECT_EQ(collect_notes(results).at(0).what, "c:4001 reports for service mail: it failed");
+}
+
+TEST(StatusAllText, has_a_finding_only_if_every_spare_failed_during_a_planned_move) {
+  ProbeResults results = test::three_nodes();
+  const auto codes_with = [&results](std::optional<Token> on_b, std::optional<Token> on_c) {
+    const wire::RunnerStatus spare{.name = "mail",
+                                   .state = names::ServiceState::waiting,
+                                   .why = "it failed",
+                                   .fingerprints = {"kind=command"}};
+    for (ProbedNode& it : results.nodes) it.diagnostics.runners = {spare};
+    wire::RunnerStatus& active = results.nodes[0].diagnostics.runners[0];
+    active.state = names::ServiceState::running;
+    active.left_token = Token{4};
+    active.returned_token = Token{7};
+    results.nodes[1].diagnostics.runners[0].failed_token = on_b;
+    results.nodes[2].diagnostics.runners[0].failed_token = on_c;
+    std::vector<std::string> codes;
+    for (const wire::Finding& it : diagnose(results)) codes.push_back(it.code);
+    for (const wire::Finding& it : collect_notes(results)) codes.push_back(it.code);
+    return std::set<std::string>{codes.begin(), codes.end()};
+  };
+  EXPECT_THAT(codes_with(Token{5}, Token{6}), testing::ElementsAre("name_unhealthy"));
+  for (const std::optional<Token> it : {std::optional<Token>{}, {Token{3}}, {Token{8}}})
+    EXPECT_THAT(codes_with(Token{5}, it), testing::ElementsAre("settings"));
 }
 
 TEST(StatusAllText, lists_failed_and_missed_jobs_before_other_notes) {

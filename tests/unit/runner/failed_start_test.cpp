@@ -30,7 +30,7 @@ struct FailedSpare : ::testing::Test {
 
 TEST_F(FailedSpare, is_remembered_until_the_service_has_run_there) {
   fail_to_start("command");
-  EXPECT_THAT(it.report.why, ::testing::HasSubstr("failed repeatedly; this note stays until"));
+  EXPECT_THAT(it.report.why, ::testing::HasSubstr("failed repeatedly; this is reported until"));
   EXPECT_EQ(it.report.trouble, "");
   run_turn(8, 500ms);
   EXPECT_NE(it.report.why, "");
@@ -62,6 +62,39 @@ TEST_F(FailedSpare, is_forgotten_if_the_service_ran_stably_before_it_failed) {
   it.until_said("leaves 8");
   move_away();
   EXPECT_EQ(it.report.why, "");
+}
+
+TEST_F(FailedSpare, names_the_turn_that_failed) {
+  fail_to_start("command");
+  EXPECT_EQ(it.report.failed_token, Token{7});
+}
+
+TEST_F(FailedSpare, is_put_to_the_test_by_a_handover_and_a_healthy_return) {
+  run_turn(7, 12s);
+  it.give(9);
+  it.run_for(12s);
+  EXPECT_EQ(it.report.left_token, Token{7});
+  EXPECT_EQ(it.report.returned_token, Token{9});
+  move_away();
+  it.behaviours["command"] = {.runs_for = 1500ms, .exit_code = 1};
+  it.give(11);
+  it.until([this] { return it.report.state == names::ServiceState::failing; });
+  it.behaviours["command"] = {};
+  it.run_for(20s);
+  ASSERT_EQ(it.report.state, names::ServiceState::running);
+  EXPECT_NE(it.report.returned_token, Token{11}) << "it did not run at the first attempt";
+}
+
+TEST_F(FailedSpare, is_not_put_to_the_test_by_a_lost_lease) {
+  it.give(7);
+  it.run_for(12s);
+  it.answers = false;
+  it.run_for(12s);
+  it.answers = true;
+  it.give(9);
+  it.run_for(20s);
+  ASSERT_EQ(it.report.state, names::ServiceState::running);
+  EXPECT_EQ(it.report.left_token, std::nullopt);
 }
 
 TEST_F(FailedSpare, is_not_reported_if_a_planned_move_interrupts_a_slow_start) {

@@ -26,7 +26,9 @@ TEST(RunnerWarning, about_the_service_file_comes_and_goes_with_one_check_a_minut
   it.stop();
   it.run_for(5s);
   int checks = 0;
-  it.runner.settings.check_file = [&] { return ++checks <= 2 ? "the file has changed" : ""; };
+  it.runner.settings.check_file = [&] {
+    return FileProblems{.warning = ++checks <= 3 ? "the file has changed" : ""};
+  };
   it.runner.start();
   it.run_for(65s);
   EXPECT_THAT(it.report.notes, ::testing::ElementsAre("the file has changed"));
@@ -34,7 +36,31 @@ TEST(RunnerWarning, about_the_service_file_comes_and_goes_with_one_check_a_minut
   it.run_for(2min);
   EXPECT_THAT(it.report.notes, ::testing::IsEmpty());
   EXPECT_EQ(it.log, "");
-  EXPECT_EQ(checks, 3);
+  EXPECT_EQ(checks, 4);
+}
+
+TEST(RunnerWarning, about_a_missing_program_is_for_spares_and_ignores_a_brief_absence) {
+  Machine it;
+  it.stop();
+  it.run_for(5s);
+  int failing_checks = 1000;
+  it.runner.settings.check_file = [&] {
+    return FileProblems{.lacks_program = --failing_checks >= 0};
+  };
+  it.runner.start();
+  it.run_for(3s);
+  EXPECT_THAT(it.report.trouble, ::testing::HasSubstr("the program in CMD is missing"));
+  it.give(7);
+  it.run_for(5s);
+  EXPECT_EQ(it.report.trouble, "");
+  it.revoke();
+  failing_checks = 0;
+  it.run_for(8s);
+  EXPECT_EQ(it.report.trouble, "");
+  failing_checks = 1;
+  it.until([&] { return failing_checks == 0; });
+  it.run_for(3s);
+  EXPECT_EQ(it.report.trouble, "");
 }
 
 TEST(RunnerWarning, about_a_lost_daemon_ends_with_the_turn) {
