@@ -126,6 +126,7 @@ static void escape(const char* text, size_t limit, char* json) {
 struct problem {
   char text[2 * problem_max + 1];  // Escaped for JSON. Empty if there is no problem.
   int count;                       // How many reports the node has yet to count.
+  uint64_t crashed;                // The unsent token of ddg_report_crash(), or 0.
   int is_unsent;                   // A change has yet to be sent to the node.
   int64_t quiet_until;             // Changes before this time are combined into one message.
 };
@@ -135,6 +136,7 @@ struct rules {
   uint64_t run_id[2];  // Random.
   int priority;
   int alone;
+  int stays;
   int64_t stop;      // How long the program gets to fetch a turn, and to end it.
   int64_t delay;     // The takeover delay that the program has asked for.
   int has_delays;    // The node supports takeover delays.
@@ -146,6 +148,7 @@ struct rules {
   int64_t asked_at;               // When that request was sent.
   int64_t ask_at;                 // When to send the next request.
   uint64_t token;                 // The token of the last turn, or 0 if there was none.
+  uint64_t fetched;               // The token of the last turn that the program has fetched.
   int64_t until;                  // When the lease expires, or 0 if there is no turn.
   int64_t reserve;                // Without a renewal, the work must stop this long before `until`.
   int64_t overtime;               // How long after `until` this turn's work can take to finish.
@@ -176,9 +179,9 @@ static void write_hello(const struct rules* r, char* message) {
   if (r->delay != 0) snprintf(delay, sizeof delay, ",\"delay_us\":%" PRId64, r->delay);
   snprintf(message, message_max,
            "{\"type\":\"runner\",\"protocol\":[1,1],\"version\":\"library\",\"run\":\"%016" PRIx64
-           "%016" PRIx64 "\",\"name\":\"%s\",\"priority\":%d%s%s}\n",
+           "%016" PRIx64 "\",\"name\":\"%s\",\"priority\":%d%s%s%s}\n",
            r->run_id[0], r->run_id[1], r->name, r->priority, r->alone ? ",\"alone\":true" : "",
-           delay);
+           r->stays ? ",\"stays\":true" : "", delay);
 }
 
 // Handles the node's first message. A node without `delays` never tells the goose about ours.
@@ -187,7 +190,8 @@ static void read_hello(struct rules* r, const char* message) {
   if (!r->has_delays) r->overtime = 0;
   r->has_problems = is_true(message, "problems");
   // The node forgets a problem when the connection closes.
-  r->problem.is_unsent = r->problem.text[0] != '\0' || r->problem.count != 0;
+  r->problem.is_unsent =
+      r->problem.text[0] != '\0' || r->problem.count != 0 || r->problem.crashed != 0;
   r->problem.quiet_until = 0;
   if (r->until == 0) r->why[0] = '\0';
   r->ask_at = 0;
@@ -241,6 +245,7 @@ static void begin_turn(struct rules* r, int64_t now, uint64_t token, int64_t unt
 
 static void fetch_turn(struct rules* r) {
   r->begun = 1;
+  r->fetched = r->token;
   r->deadline = NEVER;
   r->why[0] = '\0';
 }
@@ -819,10 +824,14 @@ static int send_message(const ddg_election* e, const char* message) {
 static void send_problem(ddg_election* e, int64_t now) {
   struct problem* const problem = &e->rules.problem;
   char message[message_max];
-  snprintf(message, sizeof message, "{\"type\":\"problem\",\"text\":\"%s\",\"count\":%d}\n",
-           problem->text, problem->count);
+  char crashed[40] = "";
+  if (problem->crashed != 0)
+    snprintf(crashed, sizeof crashed, ",\"crashed\":%" PRIu64, problem->crashed);
+  snprintf(message, sizeof message, "{\"type\":\"problem\",\"text\":\"%s\",\"count\":%d%s}\n",
+           problem->text, problem->count, crashed);
   if (send_message(e, message)) {
     problem->count = problem->is_unsent = 0;
+    problem->crashed = 0;
     problem->quiet_until = now + 250 * MS;
   } else {
     try_later(e, now);
@@ -1097,6 +1106,7 @@ static const char* configure(ddg_election* e, const char* name, const ddg_option
   strcpy(e->rules.name, name);
   e->rules.priority = options->priority != 0 ? options->priority : 100;
   e->rules.alone = options->alone;
+  e->rules.stays = options->stays != 0;
   e->rules.stop = (options->stop_ms != 0 ? options->stop_ms : 8000) * MS;
   set_delay(&e->rules, options->takeover_delay_ms * MS);
   e->explains_kill = options->explain_kill != 0;
@@ -1325,6 +1335,19 @@ void ddg_report_problem(ddg_election* e, uint64_t token, const char* text) {
   const int is_sooner = reports_at(r) < before;
   unlock();
   if (is_sooner) eventfd_write(e->thread_fd, 1);
+}
+
+// The program has not fetched any later turn, but one might have been granted already.
+void ddg_report_crash(ddg_election* e, uint64_t token) {
+  struct rules* const r = &e->rules;
+  begin(e);
+  if (token != 0 && token == r->fetched && !e->is_inherited) {
+    r->problem.crashed = token;
+    r->problem.is_unsent = 1;
+    r->problem.quiet_until = 0;
+    eventfd_write(e->thread_fd, 1);
+  }
+  end(e);
 }
 
 // After the last turn, waits until the ties are gone, because the program might exit right away.

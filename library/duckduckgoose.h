@@ -44,8 +44,12 @@ typedef struct ddg_options {
   intptr_t takeover_delay_ms;
   /* 1: just before the kernel kills this process, print the reason on standard error. */
   intptr_t explain_kill;
+  /* 1: this program wants the service for as long as it runs, unlike a script that takes a lock.
+   * The cluster then reports its deaths, and the service if no such program is left for a minute.
+   */
+  intptr_t stays;
   /* Must be zero. */
-  intptr_t reserved[2];
+  intptr_t reserved[1];
 } ddg_options;
 
 /* Starts competing for the service `name`, so call it once the program is ready to work. Returns
@@ -103,6 +107,10 @@ int ddg_left_ms(ddg_election* election, uint64_t token);
  * and control characters and invalid UTF-8 are replaced. The report is ignored if the token is
  * stale, and under `run --warm`. */
 void ddg_report_problem(ddg_election* election, uint64_t token, const char* text);
+
+/* Tells the operator that an error has ended the latest turn, which counts like a crash during that
+ * turn. Call it just before or after ddg_stopped(). A stale token is ignored. */
+void ddg_report_crash(ddg_election* election, uint64_t token);
 
 /* Reports that all of this turn's work has stopped, including that of child processes. Another
  * program can then start immediately. A stale token is ignored. */

@@ -27,6 +27,8 @@ inline constexpr const char* history_name = "history";
 inline constexpr const char* jobs_name = "jobs";
 /// The file that lists the services with a default takeover delay.
 inline constexpr const char* delayed_name = "delayed";
+/// The file that lists the services of library programs that should be running.
+inline constexpr const char* expected_name = "expected";
 
 inline constexpr std::string_view open_phrase = "open the data directory";
 inline constexpr std::string_view load_phrase = "load the state file";

@@ -52,6 +52,9 @@ bool set_field(LeaseRecord& record, std::string_view key, std::string_view value
   if (key == "nonce") {
     return parse(value, record.nonce, std::numeric_limits<std::uint64_t>::max(), hex);
   }
+  // A bad value must not make the record invalid, because nothing depends on it.
+  if (key == "at_ms" && !parse(value, record.written_ms, token_max.value / 1000))
+    record.written_ms = 0;
   if (key == "wait_ms") {
     std::uint64_t ttl = 0;
     const bool is_good = parse(value, ttl, record_ttl_max / milliseconds{1});
@@ -108,6 +111,7 @@ std::string to_text(const LeaseRecord& record) {
   add(",heir=", record.successor);
   add(",why=", record.end_reason);
   add(",from=", record.previous_holder);
+  if (record.written_ms != 0) add(",at_ms=", std::to_string(record.written_ms));
   return text;
 }
 

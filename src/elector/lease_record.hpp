@@ -47,6 +47,9 @@ struct LeaseRecord {
   /// `end_reason` shows that the previous holder did not confirm its stop.
   std::string end_reason{};
   std::string previous_holder{};
+  /// When a runner wrote the record, in Unix milliseconds by its own clock. It only saves `status`
+  /// a wait, and no lease depends on it. 0: the writer did not say.
+  std::uint64_t written_ms = 0;
   bool operator==(const LeaseRecord&) const = default;
 };
 

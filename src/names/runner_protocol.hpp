@@ -57,6 +57,8 @@ struct RunnerHello {
   bool notices = false;             ///< The runner wants RunnerNotices.
   std::vector<std::string> vips{};  ///< The service's virtual IPs, such as "10.0.0.7".
   bool default_delay = false;       ///< See Claim::default_delay.
+  /// The program wants the name for as long as it runs, unlike a script that takes a lock.
+  bool stays = false;
   bool operator==(const RunnerHello&) const = default;
 
   [[nodiscard]] bool is_library() const { return version == "library"; }
@@ -79,6 +81,7 @@ struct NodeHello {
   bool notices = false;   ///< The node sends RunnerNotices.
   bool holds = false;     ///< The node accepts HoldRequests on this connection.
   bool problems = false;  ///< The node shows the Problem of a program that uses the library.
+  bool failing = false;   ///< Only from a sidecar: its program is reporting a Problem.
   bool operator==(const NodeHello&) const = default;
 };
 
@@ -184,6 +187,8 @@ struct Problem {
   static constexpr std::size_t text_bytes_max = 200;
   std::string text{};  ///< A clause, such as "the task raised OSError". Empty: nothing is wrong.
   std::uint64_t count = 0;  ///< The number of failures since the last Problem.
+  /// A turn that an error has ended. It counts as a death, although its work has stopped.
+  std::optional<Token> crashed{};
   bool operator==(const Problem&) const = default;
 };
 

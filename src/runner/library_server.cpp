@@ -122,7 +122,8 @@ void LibraryServer::send_hello(net::LocalConnection& connection,
                        .id = NodeId{1},  // There is no node, but the protocol requires an ID.
                        .refused = refusal,
                        .delays = true,
-                       .problems = true}));
+                       .problems = true,
+                       .failing = !problem().empty()}));
   if (!refusal) return;
   last_refusal_ = *refusal;
   log_.repeat(LogLevel::warn, "name", "refused program", "refused a program: " + *refusal);
@@ -140,7 +141,7 @@ void LibraryServer::respond(Client& client, const names::RunnerRequest& request)
 }
 
 void LibraryServer::set_problem(Client& client, const names::Problem& problem) {
-  failures_ += problem.count;
+  failures_ += problem.count + (problem.crashed ? 1 : 0);
   client.problem = problem.text;
   if (problem.text.empty()) return;
   log_.repeat(LogLevel::warn, "name", "problem", "the program reported a problem: " + problem.text);
@@ -192,18 +193,22 @@ void LibraryServer::update() {
   listener_.on_change();
 }
 
-std::string describe_sidecar(const std::string& path, const std::string& name) {
+SidecarState describe_sidecar(const std::string& path, const std::string& name) {
   net::Loop loop;
   std::optional<std::string> sentence;
+  bool is_failing = false;
   const auto on_line = [&](std::string_view text) {
     const auto message = wire::decode_node_message(text).value_or(wire::UnknownMessage{});
-    if (const auto* const it = std::get_if<names::NodeHello>(&message)) sentence = it->refused;
+    if (const auto* const it = std::get_if<names::NodeHello>(&message)) {
+      sentence = it->refused;
+      is_failing = it->failing;
+    }
     if (const auto* const it = std::get_if<names::RunnerResponse>(&message)) sentence = it->why;
     if (sentence) loop.stop();
   };
   const auto stop = [&loop] { loop.stop(); };
   const auto connection = net::LocalConnection::connect(loop, path, {on_line, stop});
-  if (!connection) return "no sidecar is listening on " + path;
+  if (!connection) return {"no sidecar is listening on " + path};
   names::RunnerHello hello{.version = "library", .name = name};
   const std::uint64_t id = datadir::random_bits().value_or(0);
   std::memcpy(hello.run.data(), &id, sizeof id);
@@ -212,7 +217,7 @@ std::string describe_sidecar(const std::string& path, const std::string& name) {
       wire::encode_line(names::RunnerRequest{.number = 1, .is = names::ClaimState::over}));
   const net::Timer timer = loop.timer_at(net::Loop::now() + std::chrono::seconds{2}, stop);
   loop.run();
-  return sentence.value_or("the sidecar on " + path + " is not responding");
+  return {sentence.value_or("the sidecar on " + path + " is not responding"), is_failing};
 }
 
 }  // namespace duckduckgoose::runner

@@ -81,8 +81,14 @@ class LibraryServer {
   net::Timer timer_;  ///< Calls update().
 };
 
-/// Asks the sidecar that listens on `path` for a sentence about its state, without joining the
+/// What a sidecar says about itself.
+struct SidecarState {
+  std::string sentence;
+  bool is_failing = false;  ///< Its program is reporting a problem.
+};
+
+/// Asks the sidecar that listens on `path` for its state, without joining the
 /// election for the service `name`. Blocks for at most 2 s.
-[[nodiscard]] std::string describe_sidecar(const std::string& path, const std::string& name);
+[[nodiscard]] SidecarState describe_sidecar(const std::string& path, const std::string& name);
 
 }  // namespace duckduckgoose::runner

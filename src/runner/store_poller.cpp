@@ -50,9 +50,9 @@ void StorePoller::read() {
 void StorePoller::write() {
   const Instant now = net::Loop::now();
   const auto nonce = datadir::random_bits();
-  const auto swap =
-      is_paused_ || !nonce ? std::nullopt : elector_.take_write(now, wall_clock(), *nonce);
+  auto swap = is_paused_ || !nonce ? std::nullopt : elector_.take_write(now, wall_clock(), *nonce);
   if (swap) {
+    swap->record.written_ms = net::Loop::unix_ms();
     replaced_version_ = swap->version;
     has_written_ = true;
     return store_.swap(*swap, [this] { read(); });

@@ -9,7 +9,7 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
                       (name, state, why, state_ms, fingerprints, cordoned, unready, stranded,
                        unhealthy_token, abandoned_token, stop_failed, delay, units, gave_up,
-                       vip_unusable, command_alive, failed_token, left_token, returned_token,
+                       vip_unusable, command_alive, failed_token, left_token, returned_token, stays,
                        work_ms))
 
 namespace json {
@@ -36,6 +36,8 @@ template <>
 inline constexpr bool omit_if_default<&RunnerStatus::vip_unusable> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::command_alive> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerStatus::stays> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerStatus::work_ms> = true;
 

@@ -11,15 +11,15 @@ namespace names {
 
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay, job,
-                       records, notices, vips, default_delay))
+                       records, notices, vips, default_delay, stays))
 BOOST_DESCRIBE_STRUCT(NodeHello, (),
                       (versions, version, cluster, id, refused, delays, jobs, notices, holds,
-                       problems))
+                       problems, failing))
 BOOST_DESCRIBE_STRUCT(Report, (),
                       (trouble, on_duck_failure, notes, state, why, fingerprints, unready, reaped,
                        unhealthy_token, units, stranded, gave_up, vip_unusable, command_alive,
                        failed_token, left_token, returned_token))
-BOOST_DESCRIBE_STRUCT(Problem, (), (text, count))
+BOOST_DESCRIBE_STRUCT(Problem, (), (text, count, crashed))
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (number, name, wanted))
@@ -153,6 +153,10 @@ template <>
 inline constexpr bool omit_if_default<&names::NodeHello::holds> = true;
 template <>
 inline constexpr bool omit_if_default<&names::NodeHello::problems> = true;
+template <>
+inline constexpr bool omit_if_default<&names::NodeHello::failing> = true;
+template <>
+inline constexpr bool omit_if_default<&names::RunnerHello::stays> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerRequestJson::failed> = true;
 template <>

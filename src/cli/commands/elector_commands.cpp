@@ -19,6 +19,7 @@
 #include "datadir/fresh.hpp"
 #include "kubernetes/lease_script.hpp"
 #include "net/loop.hpp"
+#include "net/wall_clock.hpp"
 #include "runner/library_server.hpp"
 #include "systemd/unit_record.hpp"
 #include "wire/duration.hpp"
@@ -104,10 +105,10 @@ std::string machine_in(const elector::ReadResult& read_result) {
   return read_result.record ? std::string{elector::machine_of(read_result.record->holder)} : "";
 }
 
-std::string describe_local_runner(const ParsedCommand& call, const std::string& name) {
+runner::SidecarState describe_local_runner(const ParsedCommand& call, const std::string& name) {
   const auto socket = call.values.find(Opt::library_socket);
   return socket ? runner::describe_sidecar(socket->text, name)
-                : systemd::describe_store_runner(name);
+                : runner::SidecarState{systemd::describe_store_runner(name)};
 }
 
 /// The write that asks the holder to hand over to `to`: see elector::LeaseRecord::handover_to.
@@ -133,9 +134,17 @@ Expected<elector::ReadResult> await_renewal(StoreClient& store, const elector::R
     if (!now || now->record != before.record) return now;
   }
   return refuse(exit_code::try_again,
-                "cannot move {0} from {1}: {1} is not renewing its lease; any spare takes over "
-                "when the lease expires",
-                store.name(), machine_in(before));
+                "{} is not renewing its lease on {}; any spare takes over when the lease expires",
+                machine_in(before), store.name());
+}
+
+/// A record outlives its holder. The Lease of another elector, which has no nonce, does not show
+/// its renewals.
+bool needs_proof_of_life(const elector::ReadResult& read_result) {
+  if (machine_in(read_result).empty() || read_result.record->nonce == 0) return false;
+  const wire::WallTime written{std::chrono::milliseconds{read_result.record->written_ms}};
+  const auto age = wall_now() - written;
+  return age < Duration{0} || age > read_result.record->ttl / 5;
 }
 
 /// Asks the holder to hand over, and waits until another machine holds the record. `to` is a
@@ -320,19 +329,24 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
 Expected<int> run_store_status(const ParsedCommand& call) {
   const auto store = open_store(call, std::array{Opt::elector, Opt::name, Opt::quiet});
   if (!store) return std::unexpected(store.error());
-  const auto read_result = (*store)->read();
+  auto read_result = (*store)->read();
   const bool is_quiet = call.values.has_flag(Opt::quiet);
+  if (read_result && !is_quiet && needs_proof_of_life(*read_result))
+    read_result = await_renewal(**store, *read_result);
   if (!read_result) {
     CommandError error = read_result.error();
     if (call.values.find(Opt::library_socket))
-      error.message += "; on this machine: " + describe_local_runner(call, (*store)->name());
+      error.message +=
+          "; on this machine: " + describe_local_runner(call, (*store)->name()).sentence;
     return std::unexpected(error);
   }
   if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
-  const std::string here = is_quiet ? "" : describe_local_runner(call, (*store)->name());
-  if (!here.empty()) print_line(Colorizer{false}(Style::plain, "on this machine: " + here));
+  const auto here =
+      is_quiet ? runner::SidecarState{} : describe_local_runner(call, (*store)->name());
+  if (!here.sentence.empty())
+    print_line(Colorizer{false}(Style::plain, "on this machine: " + here.sentence));
   const std::string machine = machine_in(*read_result);
-  if (machine.empty()) return exit_code::try_again;
+  if (machine.empty() || here.is_failing) return exit_code::try_again;
   return is_quiet && machine != (*store)->machine() ? exit_code::no : exit_code::success;
 }
 

@@ -134,6 +134,8 @@ void note_job_problems(const ProbeResults& results, Findings& found);
 void note_job_doubts(const ProbeResults& results, Findings& found);
 /// Finds machines that cannot run a service because its health check is failing there.
 void find_unhealthy_services(const Evidence& evidence, Findings& found);
+/// Finds applications that keep asking for holds on a service that does not exist.
+void find_unknown_holds(const Evidence& evidence, Findings& found);
 /// Finds services that a planned move has shown to have no working spare.
 void find_broken_spares(const Evidence& evidence, Findings& found);
 /// Finds services that no other machine could take over.

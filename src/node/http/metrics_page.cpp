@@ -134,8 +134,9 @@ void show_traffic(wire::MetricsWriter& out, const StatusInputs& inputs) {
 }
 
 /// Writes nothing if the node has no runners and the cluster has no names.
-void show_names(wire::MetricsWriter& out, const LocalServices& local,
-                const NameHistory::MoveCounts& changes, Instant now) {
+void show_names(wire::MetricsWriter& out, const StatusInputs& inputs, Instant now) {
+  const LocalServices& local = inputs.local;
+  const NameHistory::MoveCounts& changes = inputs.context.history.names().changes();
   const names::NameAgent& agent = local.agent();
   if (!changes.empty()) {
     out.counter(
@@ -146,7 +147,19 @@ void show_names(wire::MetricsWriter& out, const LocalServices& local,
     for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
   }
   const RunnerSync::MachineRunners runners = local.local_runners();
-  if (runners.empty()) return;
+  // The goose stands in for programs that have vanished, so that the alert still has a series.
+  std::vector<std::string> vanished = inputs.granter.expected().all();
+  std::erase_if(vanished, [&](const std::string& it) {
+    return !inputs.engine.leads(now) || runners.contains(it) ||
+           inputs.granter.services().contains(it);
+  });
+  const auto add_vanished = [&] {
+    for (const std::string& it : vanished) out.add(0, {{"name", it}});
+  };
+  if (runners.empty()) {
+    if (!vanished.empty()) out.gauge(wire::running_metric);
+    return add_vanished();
+  }
   using enum names::ServiceState;
   // `value_of` returns the value for one runner, or none if the runner does not report it.
   const auto each = [&](const wire::Metric& metric, auto value_of) {
@@ -162,6 +175,7 @@ void show_names(wire::MetricsWriter& out, const LocalServices& local,
   each(wire::running_metric, [&](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
   });
+  add_vanished();
   each(wire::spare_metric, [](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == waiting};
   });
@@ -181,7 +195,7 @@ void show_names(wire::MetricsWriter& out, const LocalServices& local,
   out.counter("duckduckgoose_name_failures_total",
               "Number of times the service has entered the failing state on this machine since its "
               "runner connected. With the library: reported problems, and turns during which a "
-              "program with a takeover delay ended, since this node started.");
+              "program died, since this node started.");
   for (const auto& [name, runner] : runners) out.add(local.failures_of(name), {{"name", name}});
   out.counter("duckduckgoose_name_lapses_total",
               "Number of times the service was stopped on this machine only because its lease was "
@@ -261,7 +275,7 @@ net::Response MetricsPage::render(wire::MetricsFormat format) {
   if (status.config) show_cluster(out, config, status);
   show_history(out, inputs_.metrics, config, now);
   show_traffic(out, inputs_);
-  show_names(out, inputs_.local, inputs_.context.history.names().changes(), now);
+  show_names(out, inputs_, now);
   show_jobs(out, inputs_);
   show_process(out, inputs_.context, usage_);
   net::Response answer{.body = std::move(out).finish(), .content_type = content_type_of(format)};

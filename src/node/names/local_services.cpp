@@ -120,7 +120,8 @@ std::optional<TimedStatus> LocalServices::local_runner(const std::string& name) 
                       .command_alive = report.command_alive,
                       .failed_token = report.failed_token,
                       .left_token = report.left_token,
-                      .returned_token = report.returned_token},
+                      .returned_token = report.returned_token,
+                      .stays = runners_.stays(first.id)},
                      runners_.state_since(first.id)};
   runner.status.stop_failed = report.on_duck_failure.has_value();
   if (work_ms_.contains(name)) runner.status.work_ms = work_ms_.at(name);
@@ -151,6 +152,7 @@ bool LocalServices::needs_attention(const wire::RunnerStatus& runner) const {
 }
 
 std::optional<Instant> LocalServices::hold(const std::string& name, Duration wanted) {
+  if (!is_attached(name)) unknown_holds_.record(net::Loop::now(), name);
   const auto until = agent_.hold(net::Loop::now(), name, wanted);
   update_();
   return until;

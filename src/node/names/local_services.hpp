@@ -14,6 +14,7 @@
 #include "node/names/runner_server.hpp"
 #include "node/names/runner_sync.hpp"
 #include "node/names/runner_units.hpp"
+#include "node/names/unknown_holds.hpp"
 
 namespace duckduckgoose::node {
 
@@ -44,6 +45,7 @@ class LocalServices {
   [[nodiscard]] const RunnerUnits& units() const { return units_; }
   [[nodiscard]] const MemberAddresses& member_addresses() const { return member_addresses_; }
   [[nodiscard]] const LapseLog& lapses() const { return lapses_; }
+  [[nodiscard]] const UnknownHolds& unknown_holds() const { return unknown_holds_; }
   [[nodiscard]] std::optional<wire::Note> refusal_note() const { return runners_.refusal_note(); }
   /// The last report from the local runner for `name`, or the report on a program that has recently
   /// died. Empty: there is neither.
@@ -125,6 +127,7 @@ class LocalServices {
   NameLog name_log_{context_.log};
   LapseLog lapses_{context_.history, engine_};
   MemberAddresses member_addresses_;
+  UnknownHolds unknown_holds_;
   std::set<std::string> jobs_;                    ///< The agent's names that belong to jobs.
   std::map<std::string, std::uint64_t> work_ms_;  ///< See record_work_time().
   bool is_active_ = !delay_file_.loaded().empty();

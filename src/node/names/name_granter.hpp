@@ -44,6 +44,7 @@ class NameGranter {
       Instant now, const std::set<std::string>& only = {}) const;
   /// See RunnerSync::services().
   [[nodiscard]] const auto& services() const { return sync_.services(); }
+  [[nodiscard]] const ExpectedServices& expected() const { return sync_.expected(); }
   /// True if some node has requested a name during this tenure.
   [[nodiscard]] bool has_names() const { return allocator_ && allocator_->has_names(); }
   /// True if the disabled service `name` is known to have stopped.

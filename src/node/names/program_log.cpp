@@ -16,7 +16,7 @@ Instant demoted_until(const ProgramLog::Entry& entry) {
 
 /// When the deaths stop being a finding. The distant past: they are not one.
 Instant unhealthy_until(const ProgramLog::Entry& entry) {
-  const bool is_finding = entry.deaths >= 3 && entry.delay > Duration{0};
+  const bool is_finding = entry.deaths >= 3 && entry.is_failure;
   return is_finding ? entry.died_at + entry.delay + ProgramLog::finding_time : Instant::min();
 }
 
@@ -46,19 +46,25 @@ void ProgramLog::record_problems(Instant now, const std::string& name, std::uint
 }
 
 void ProgramLog::record_death(Instant now, const std::string& name, Token token, Duration delay,
-                              Duration promise) {
+                              Duration promise, bool stays) {
   Entry& entry = change(now, name);
+  const bool is_failure = stays || delay > Duration{0};
   if (std::exchange(entry.token, token) != token) {
-    // Exits that were harmless without a delay must not become a finding once there is one.
-    const bool is_alike = (entry.delay > Duration{0}) == (delay > Duration{0});
+    // Exits that were harmless must not become a finding once the program has changed.
+    const bool is_alike = std::exchange(entry.is_failure, is_failure) == is_failure;
     entry.deaths = is_alike && now < entry.died_at + series_time ? entry.deaths + 1 : 1;
-    if (delay > Duration{0}) ++entry.failures;
+    if (is_failure) ++entry.failures;
   }
   entry.died_at = now;
   entry.delay = delay;
   // The goose might still renew the grant for a request that was sent just before the death.
   entry.vacant_until = now + names::grant_length(promise) + promise / 4 + delay;
   entry.is_resumed = false;
+}
+
+void ProgramLog::record_crash(Instant now, const std::string& name, Token token, Duration delay) {
+  record_death(now, name, token, delay, {}, true);
+  record_renewal(name, token);
 }
 
 void ProgramLog::record_renewal(const std::string& name, Token token) {
@@ -86,7 +92,7 @@ bool ProgramLog::is_listed(Instant now, const std::string& name) const {
 
 void ProgramLog::amend(Instant now, const std::string& name, names::Report& report) const {
   const Entry& entry = entry_of(name);
-  if (entry.delay == Duration{0} || now >= demoted_until(entry)) return;
+  if (!entry.is_failure || now >= demoted_until(entry)) return;
   std::string text = fmt::format(
       "its program has ended during {} recent turns: it crashed, or it exited without ending its "
       "turn, for example after an unhandled SIGTERM",

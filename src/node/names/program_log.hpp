@@ -14,8 +14,8 @@ namespace duckduckgoose::node {
 /// for its service, but a dead program cannot.
 ///
 /// A death is the end of a program during its turn. The node cannot tell a crash from an unhandled
-/// SIGTERM, so a single death changes neither placement nor health. The deaths of a program without
-/// a takeover delay are never reported as failures, because a short script can simply exit.
+/// SIGTERM, so a single death changes neither placement nor health. A short script can simply exit,
+/// so deaths are reported as failures only if the program has a takeover delay or means to stay.
 class ProgramLog {
  public:
   /// A series of deaths ends after this long without another.
@@ -25,7 +25,7 @@ class ProgramLog {
 
   /// What is known about the programs of one name.
   struct Entry {
-    std::uint64_t failures = 0;  ///< The reported problems, and the deaths with a takeover delay.
+    std::uint64_t failures = 0;  ///< The reported problems, and the deaths that are failures.
     Instant changed_at{};        ///< When the last problem or death was recorded.
     Instant troubled_until{};    ///< `series_time` after the last reported problem.
     std::uint64_t deaths = 0;    ///< The number of deaths in the latest series.
@@ -33,14 +33,17 @@ class ProgramLog {
     Instant died_at{};
     Token token{};
     Duration delay{0};        ///< The program's takeover delay.
+    bool is_failure = false;  ///< False: the program might be a script that has simply exited.
     Instant vacant_until{};   ///< The goose does not begin another turn before about this time.
-    bool is_resumed = false;  ///< The program had only lost its connection, and has its turn again.
+    bool is_resumed = false;  ///< The program has its turn again, or has ended it after all.
   };
 
   void record_problems(Instant now, const std::string& name, std::uint64_t count);
   /// Records that the program with the turn `token` is gone. `delay` is its takeover delay.
   void record_death(Instant now, const std::string& name, Token token, Duration delay,
-                    Duration promise);
+                    Duration promise, bool stays = false);
+  /// Records a names::Problem::crashed. Unlike a death, it leaves no turn for others to wait out.
+  void record_crash(Instant now, const std::string& name, Token token, Duration delay);
   /// Records that a program has had its turn `token` renewed.
   void record_renewal(const std::string& name, Token token);
 

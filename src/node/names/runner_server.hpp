@@ -79,6 +79,8 @@ class RunnerServer {
   [[nodiscard]] Instant state_since(names::RunnerId runner) const {
     return connections_.at(runner).state_since;
   }
+  /// See RunnerHello::stays.
+  [[nodiscard]] bool stays(names::RunnerId runner) const { return connections_.at(runner).stays; }
   /// How many times the runner has entered the state `failing`.
   [[nodiscard]] std::uint64_t failures_of(names::RunnerId runner) const {
     return connections_.at(runner).failures;
@@ -124,6 +126,7 @@ class RunnerServer {
     /// The runner is a program that uses the library. It sends no reports, so the node generates
     /// them.
     bool is_library = false;
+    bool stays = false;               ///< See RunnerHello::stays.
     bool blocks = false;              ///< RunnerRequest::blocks, from the runner's last request.
     std::string name{};               ///< The name that the runner wants.
     std::vector<std::string> vips{};  ///< See RunnerHello::vips.

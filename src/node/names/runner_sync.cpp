@@ -32,10 +32,12 @@ void RunnerSync::on_goose_change() {
     services_.clear();
     counts_.clear();
   }
+  expected_.on_goose_change();
   start_over();
 }
 
 void RunnerSync::on_link_up(NodeId who) {
+  expected_.on_link_up(who);
   const auto goose = engine_.leadership().leader;
   if (goose && goose->id == who) start_over();
 }
@@ -91,7 +93,7 @@ wire::RunnerUpdate RunnerSync::next_update() {
 }
 
 bool RunnerSync::handle_call(NodeId from, const wire::Call& call) {
-  if (call.method != "POST" || call.target != runners_target) return false;
+  if (call.method != "POST" || call.target != runners_target) return expected_.handle_call(call);
   if (const auto update = wire::parse_runner_update(call.body)) apply(from, *update);
   return true;
 }
@@ -115,12 +117,26 @@ void RunnerSync::apply(NodeId from, const wire::RunnerUpdate& update) {
     TimedStatus& runner = services_[status.name][from];
     runner = {std::move(status), net::Loop::now() - age};
   }
+  expected_.on_runners(std::ranges::any_of(update.runners, &wire::RunnerStatus::stays));
+}
+
+ExpectedServices::Listed RunnerSync::listed() const {
+  ExpectedServices::Listed all;
+  for (const auto& [name, runners] : services_) {
+    std::optional<Duration>& delay = all[name];
+    for (const auto& [id, it] : runners) {
+      if (it.status.stays)
+        delay = std::max(delay, std::optional{it.status.delay.value_or(Duration{0})});
+    }
+  }
+  return all;
 }
 
 void RunnerSync::forget(NodeId who) {
   if (counts_.erase(who) == 0) return;
   for (auto& [name, runners] : services_) runners.erase(who);
   std::erase_if(services_, [](const auto& it) { return it.second.empty(); });
+  expected_.on_runners(false);
 }
 
 }  // namespace duckduckgoose::node

@@ -8,6 +8,7 @@
 
 #include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
+#include "node/names/expected_services.hpp"
 #include "node/peers/peers.hpp"
 #include "wire/runner_status.hpp"
 
@@ -58,6 +59,9 @@ class RunnerSync {
   /// All services that have runners, by name. Meaningful only on the goose.
   [[nodiscard]] const std::map<std::string, ServiceRunners>& services() const { return services_; }
 
+  [[nodiscard]] ExpectedServices& expected() { return expected_; }
+  [[nodiscard]] const ExpectedServices& expected() const { return expected_; }
+
   /// How long changes are batched. A move causes several changes in quick succession, and sending
   /// them must not delay the command's start.
   static constexpr Duration delay = std::chrono::milliseconds{20};
@@ -67,6 +71,7 @@ class RunnerSync {
   void send();
   [[nodiscard]] wire::RunnerUpdate next_update();
   void apply(NodeId from, const wire::RunnerUpdate& update);
+  [[nodiscard]] ExpectedServices::Listed listed() const;
 
   const Context& context_;
   const Engine& engine_;
@@ -80,6 +85,7 @@ class RunnerSync {
   /// The outstanding call. The next one waits for its reply, so that calls cannot be reordered.
   std::optional<Peers::CallId> call_;
   net::Timer timer_;  ///< Calls send().
+  ExpectedServices expected_{context_, engine_, peers_, [this] { return listed(); }};
 };
 
 }  // namespace duckduckgoose::node

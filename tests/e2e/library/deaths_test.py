@@ -69,6 +69,11 @@ class Deaths(WorkersTest):
         self.assertEqual(code, 0, out + err)
         self.assertIn(f"mail is on {self.b.address}", out)
 
+    def test_cordon_waits_for_a_worker_that_has_to_be_killed(self):
+        code, out, err = self.a.command("cordon")
+        self.assertEqual(code, 0, out + err)
+        self.spare.until_line("turn")
+
     def test_handover_fails_if_a_service_that_was_down_returns_to_its_machine(self):
         self.kill_active_worker()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:

@@ -7,6 +7,7 @@ import concurrent.futures
 import os
 import pathlib
 import signal
+import sys
 
 from tests.support import fake_store, harness, overlap
 from tests.support.library_fixture import SlowWorkersTest
@@ -14,6 +15,13 @@ from tests.support.runner_fixture import Runner
 
 DELAY_S = 12
 LEASE_S = 2 * DELAY_S
+
+PROBLEM = """
+import duckduckgoose, os, signal, sys
+task = lambda turn: turn.report_problem("no relay" if os.path.exists(sys.argv[2]) else None)
+duckduckgoose.lead("mail", task, 0.1, where=sys.argv[1])
+signal.pause()
+"""
 
 
 class SidecarTest(SlowWorkersTest):
@@ -120,6 +128,22 @@ class Partition(SidecarTest):
         a.partition.unlink()
         self.until_status(a, "on this machine: waiting as a spare")
         self.assertTrue(leader.runs())
+
+
+class Problems(SidecarTest):
+    def test_status_fails_while_the_task_reports_a_problem(self):
+        sidecar = self.sidecar()
+        switch = pathlib.Path(self.folder, "failing")
+        self.worker(self.node(), sys.executable, "-B", "-c", PROBLEM, sidecar.socket, switch)
+        harness.until("`status` succeeds", lambda: self.command(sidecar, "status")[0] == 0,
+                      LEASE_S + harness.LIMIT)
+        switch.touch()
+        self.until_status(sidecar, "no relay")
+        harness.until("`status` fails",
+                      lambda: self.command(sidecar, "status")[0] == harness.TRY_AGAIN)
+        self.assertEqual(self.command(sidecar, "status", "--quiet")[0], 0)
+        switch.unlink()
+        harness.until("`status` succeeds again", lambda: self.command(sidecar, "status")[0] == 0)
 
 
 class Setup(SidecarTest):

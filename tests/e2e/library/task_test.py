@@ -5,6 +5,7 @@ usage: task_test.py PROGRAM LIBRARY
 
 import asyncio
 import concurrent.futures
+import contextlib
 import ctypes
 import importlib.util
 import io
@@ -23,11 +24,12 @@ from tests.support.fake_socket_node import FakeSocketNode
 from tests.support.library_fixture import WorkersTest, library_folder
 from tests.support.waiting import LIMIT, until
 
-HANG = "the task has made no progress for more than 60 s"
+HANG = ("the task has made no progress for more than 60 s; if it has not hung, call turn.goes_on() "
+        "more often or raise stop_time, or a handover will kill it")
 
 
 def raised(times):
-    return f"the task raised ValueError {times} times in a row"
+    return "the task raised ValueError" + (f" {times} times in a row" if times > 1 else "")
 
 
 class FakeNodeTest(harness.ClusterTest):
@@ -103,6 +105,53 @@ class Reports(FakeNodeTest):
             self.start_node(is_supported)
             until("the program has reconnected", self.fake.asks)
             self.assertEqual(self.problems(), expected)
+
+
+class Crashes(FakeNodeTest):
+    def crashes_after(self, work, error=ValueError):
+        """Runs work(election, error) in a `with` block, and returns the crashed turns."""
+        self.fake.close()
+        self.start_node()
+        with (contextlib.suppress(error),
+              duckduckgoose.join("mail", self.fake.path, kill=False) as election):
+            work(election, error)
+        until("the node has read everything", lambda: self.fake.lines[0].has_ended)
+        self.assertNotIn("stays", self.heard()[0])
+        self.until_stopped()
+        return [it["crashed"] for it in self.heard() if "crashed" in it]
+
+    def test_only_an_exception_that_ends_a_turn_is_reported(self):
+        def in_loop(election, error):
+            for _ in election:
+                raise error
+
+        def in_block(election, error):
+            with election.wait():
+                raise error
+
+        def after_wait(election, error):
+            election.wait()
+            raise error
+
+        def after_break(election, error):
+            for _ in election:
+                break
+            raise error
+
+        def after_return(election, error):
+            def work():
+                for turn in election:
+                    return turn.token
+                return None
+            raise error(work())
+
+        for work in in_loop, in_block, after_wait:
+            with self.subTest(work.__name__):
+                self.assertEqual(self.crashes_after(work), [7])
+                self.assertEqual(self.crashes_after(work, SystemExit), [])
+        for work in after_break, after_return:
+            with self.subTest(work.__name__):
+                self.assertEqual(self.crashes_after(work), [])
 
 
 class Cpp(FakeNodeTest, WorkersTest):
@@ -316,10 +365,24 @@ class Task(LeadTest):
             self.until_problem("")
         self.assertEqual(self.until_stopped(), 3)
 
-    def test_hang_without_a_takeover_delay_is_only_logged(self):
+    def test_hang_is_reported_even_without_a_takeover_delay(self):
         self.start(takeover_delay=0)
-        self.advance(1000)
-        self.assertTrue(self.logged("has spent 1000.0 s"))
+        self.advance(59)
+        self.assertEqual(self.problems(), [])
+        self.advance(1)
+        self.until_problem(HANG)
+
+    def test_rare_task_reports_its_first_exception_but_keeps_its_turn(self):
+        self.start(interval=61)
+        self.outcomes.put("fail")
+        self.until_problem(raised(1))
+        self.assertTrue(self.turn.goes_on())
+        self.assertTrue(self.heard()[0]["stays"])
+
+    def test_frequent_task_does_not_report_its_first_exception(self):
+        self.start(interval=60)
+        self.outcomes.put("fail")
+        self.until_logged("failed")
         self.assert_nothing_was_reported()
 
     def test_task_is_called_while_greenlet_is_half_imported(self):

@@ -115,6 +115,14 @@ TEST(StatusAllText, has_a_finding_only_if_every_spare_failed_during_a_planned_mo
     EXPECT_THAT(codes_with(Token{5}, it), testing::ElementsAre("settings"));
 }
 
+TEST(StatusAllText, reports_holds_on_a_name_only_if_the_cluster_does_not_know_it) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].diagnostics.unknown_holds = {"mail"};
+  EXPECT_EQ(diagnose(results).at(0).code, "name_unknown");
+  results.nodes[0].diagnostics.runners = {{.name = "mail", .state = names::ServiceState::running}};
+  EXPECT_TRUE(diagnose(results).empty());
+}
+
 TEST(StatusAllText, lists_failed_and_missed_jobs_before_other_notes) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].diagnostics.notes = {{.what = "a risk"}};

@@ -47,7 +47,8 @@ TEST(RecordText, fits_the_size_limit_even_with_the_longest_values) {
                             .handover_to = sanitised(std::string(300, 'm')),
                             .successor = start,
                             .end_reason = sanitised(std::string(300, 'w')),
-                            .previous_holder = start};
+                            .previous_holder = start,
+                            .written_ms = token_max.value / 1000};
   const std::string version = ",version=" + std::to_string(~std::uint64_t{0});
   EXPECT_LE(to_text(longest).size() + version.size(), record_bytes_max);
   EXPECT_EQ(parse_record(to_text(longest) + version), longest);

@@ -232,6 +232,31 @@ TEST_F(DeadProgram, leaves_only_the_start_of_a_long_problem_in_the_history) {
               HasSubstr("which had reported: " + std::string(120, 'x') + '"'));
 }
 
+TEST_F(DeadProgram, is_counted_without_a_wait_if_an_error_has_ended_its_turn) {
+  delay = {};
+  for (std::uint64_t i = 1; i <= 3; ++i) {
+    run_on_b();
+    EXPECT_EQ(metric("healthy"), "1");
+    program->end();
+    program->send(names::Problem{.crashed = Token{i}});
+    cluster.run_for(100ms);
+    EXPECT_THAT(get("a", "/names"), Not(HasSubstr("another machine can take over")));
+    program.reset();
+  }
+  run_on_b();
+  EXPECT_EQ(metric("failures_total"), "3");
+  EXPECT_EQ(metric("healthy"), "0");
+}
+
+TEST_F(DeadProgram, is_counted_without_a_takeover_delay_if_it_means_to_stay) {
+  const names::RunnerHello hello{.version = "library", .stays = true};
+  program = std::make_unique<NameRunner>(cluster, "b", "mail", hello);
+  ASSERT_TRUE(cluster.until([this] { return program->has_name(); }));
+  program.reset();
+  cluster.run_for(200ms);
+  EXPECT_EQ(metric("failures_total"), "1");
+}
+
 TEST(ProgramLog, counts_a_turn_once_even_if_its_program_reconnects) {
   const Instant now{1h};
   ProgramLog log;

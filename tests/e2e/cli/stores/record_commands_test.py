@@ -1,6 +1,7 @@
 """Commands that query an external store: `status`, `handover` and `try-elector`."""
 
 import pathlib
+import time
 
 from tests.support import harness
 from tests.support.run_fixture import RunTest
@@ -70,6 +71,20 @@ class RecordCommandsTest(RunTest):
         check(harness.USAGE, "cannot be used with --elector", "status", "--all")
         pathlib.Path(f"{self.store}.away").touch()
         check(harness.NOBODY, "is not responding", "status")
+
+    def test_status_waits_for_a_renewal_unless_the_record_was_written_recently(self):
+        words = "status", "--elector", self.file, "--name", "mail"
+        now = int(time.time() * 1000)
+        for written in "", f",at_ms={now - 3_600_000}", f",at_ms={now + 3_600_000}":
+            self.store.write_text(f"holder=a.1,token=7,wait_ms=2000,nonce=1{written}\n")
+            self.check(harness.TRY_AGAIN, "a is not renewing its lease on mail", *words)
+        self.check(1, "", *words, "--quiet")
+        self.store.write_text(f"holder=a.1,token=7,wait_ms=3600000,nonce=1,at_ms={now}\n")
+        self.check(0, "mail is on a", *words)
+        self.store.write_text("holder=,token=7,wait_ms=0,nonce=1\n")
+        self.run_one()
+        self.started()
+        self.assertIn(",at_ms=", self.store.read_text())
 
     def test_handover_does_not_take_the_holders_request_for_an_unfailed_spare_for_its_own(self):
         # The holder a renews once. The work has failed on b, which responds only to its own name.
