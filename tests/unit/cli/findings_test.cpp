@@ -397,6 +397,8 @@ TEST(Findings, report_a_client_that_would_ignore_a_takeover_delay) {
                                            .delay = 20s}};
   EXPECT_THAT(texts_in(results), IsEmpty());
   results.nodes[2].diagnostics.runners = {{.name = "db"}};
+  EXPECT_THAT(texts_in(results), IsEmpty()) << "the runner might have only just connected";
+  results.nodes[2].diagnostics.runners[0].state_ms = 2000;
   EXPECT_THAT(texts_in(results),
               ElementsAre(testing::StartsWith("name_differs: c:4001 has a runner for db that sends "
                                               "no reports and ignores DUCK_TAKEOVER_DELAY")));
