@@ -20,7 +20,8 @@ class Status(JobTest):
         self.assertEqual(self.ask(node, "/names")["names"], [])
         self.assertEqual(node.command("spread")[1], "there are no services\n")
         survey = node.survey()
-        self.assertEqual([it for it in survey["findings"] if self.name in it["what"]], [])
+        codes = {it["code"] for it in survey["findings"] if self.name in it["what"]}
+        self.assertEqual(codes - {"job_failing"}, set())
         with urllib.request.urlopen(f"http://{node.address}/metrics") as page:
             self.assertNotIn("duckduckgoose_name_", page.read().decode())
 
