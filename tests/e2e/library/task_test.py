@@ -509,6 +509,19 @@ class Processes(WorkersTest):
             warned.wait()"""))
 
 
+class StaleCrashes(FakeNodeTest):
+    def test_crash_of_any_turn_but_the_latest_is_ignored(self):
+        with duckduckgoose.join("mail", self.fake.path, kill=False) as election:
+            election.wait(LIMIT).stopped()
+            self.until_stopped()
+            self.fake.give(8)
+            self.assertEqual(election.wait(LIMIT).token, 8)
+            for token in 7, 9:
+                duckduckgoose._library.ddg_report_crash(election._handle, token)
+        until("the node has read everything", lambda: self.fake.lines[0].has_ended)
+        self.assertEqual([it for it in self.heard() if "crashed" in it], [])
+
+
 if __name__ == "__main__":
     ctypes.CDLL(harness.path_argument(2))  # Preloaded, so that the module can load it by name.
     from library import duckduckgoose

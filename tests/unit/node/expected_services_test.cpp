@@ -132,5 +132,21 @@ TEST(UnknownHolds, appear_in_the_diagnostics_unless_the_name_has_a_runner) {
               ::testing::HasSubstr(R"("unknown_holds":["mail"])"));
 }
 
+// A program that has vanished might only be partitioned, and `disable` must wait out its delay.
+TEST_F(VanishedService, keeps_its_takeover_delay_when_it_is_disabled) {
+  {
+    NameRunner program{cluster, "b", "mail", {.version = "library", .delay = 20s, .stays = true}};
+    ASSERT_TRUE(cluster.until([&] { return program.has_name(); }));
+    cluster.run_for(300ms);
+    program.end();
+    cluster.run_for(10ms);
+  }
+  cluster.run_for(70s);
+  ASSERT_TRUE(is_reported());
+  ASSERT_LE(cluster.ask("a", "POST", "/names/mail/disable", "{}").status, 202U);
+  EXPECT_EQ(wire::parse_names(cluster.ask("c", "GET", "/names").body)->names.at(0).delay_ms,
+            20'000U);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing

@@ -107,5 +107,17 @@ TEST(StatusAction, denies_that_the_daemon_is_running_only_with_exit_codes_1_to_3
   std::filesystem::remove_all(directory);
 }
 
+TEST(StatusAction, does_not_deny_a_daemon_that_is_running_or_whose_state_is_unknown) {
+  std::string directory = "/tmp/ddg-status-XXXXXX";
+  ASSERT_NE(mkdtemp(directory.data()), nullptr);
+  const std::string script = directory + "/web";
+  for (const char* const it : {"exit 0", "exit 4", "kill -9 $$"}) {
+    std::ofstream{script} << "#!/bin/sh\ncase $1 in status) " << it << "; esac\n";
+    std::filesystem::permissions(script, std::filesystem::perms::owner_all);
+    EXPECT_FALSE(denies_daemon(script)) << it;
+  }
+  std::filesystem::remove_all(directory);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::systemd

@@ -115,6 +115,11 @@ esac
                 self.assertIn(old, SCRIPT)
                 self.check(code, sentence, "try-elector", self.write(SCRIPT.replace(old, new, 1)))
 
+    def test_status_expects_no_renewal_of_another_electors_lease(self):
+        # A Lease of client-go is read as a record without a nonce, which a renewal does not change.
+        self.store.write_text("holder=a.1,token=7,wait_ms=2000,nonce=0\n")
+        self.check(0, "mail is on a", "status", "--elector", self.file, "--name", "mail")
+
 
 if __name__ == "__main__":
     harness.main()
