@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "config/values.hpp"
@@ -43,23 +44,37 @@ std::optional<std::vector<std::string>> tokens_of(std::string_view text) {
   return closers.empty() ? std::optional{tokens} : std::nullopt;
 }
 
+/// True if the shell has something else to run after the command before `rest` has failed.
+bool has_sequel(std::span<const std::string> rest) {
+  const auto continues = [](const std::string& token, const std::string& next) {
+    return token == ";" || token == "\n" || (token == "|" && next == "|");
+  };
+  return std::ranges::adjacent_find(rest, continues) != rest.end();
+}
+
 /// The programs that the shell is certain to start. The search stops after the first pipeline that
 /// starts a program, because a later command might be conditional on that pipeline or depend on
-/// something that it installs.
-std::vector<std::string> programs_in(const std::vector<std::string>& tokens) {
+/// something that it installs. With `only_vital`, there are none if the shell can go on without
+/// them.
+std::vector<std::string> programs_in(const std::vector<std::string>& tokens,
+                                     bool only_vital = false) {
   const auto is_one_of = [](const std::string& word, std::string_view list) {
     return list.contains(" " + word + " ");
   };
   std::vector<std::string> programs;
   bool is_argument = false;
   bool has_moved = false;
-  for (auto it = tokens.begin(); it != tokens.end() && !it->starts_with("PATH="); ++it) {
+  for (auto it = tokens.begin(); it != tokens.end(); ++it) {
+    if (it->starts_with("PATH=") || it->starts_with("\"PATH=") || it->starts_with("'PATH=")) break;
     const std::string next = std::next(it) == tokens.end() ? "" : *std::next(it);
     if (is_one_of(*it, " < > ")) {
       if (next == "&") ++it;
       is_argument = true;
     } else if (is_one_of(*it, " ; & | \n ")) {
-      if (*it == "|" ? next == "|" : !programs.empty()) break;
+      if (*it == "|" ? next == "|" : !programs.empty()) {
+        if (only_vital && has_sequel({it, tokens.end()})) programs.clear();
+        break;
+      }
       is_argument = false;
     } else if (is_argument || is_one_of(*it, " exec env ") ||
                it->find('=') < it->find_first_of("/:?\"'")) {
@@ -105,6 +120,13 @@ std::string validate_command(std::string_view command, bool is_check,
     if (const auto can = machine.check_program(program); !can) return can.error().message;
   }
   return {};
+}
+
+bool lacks_program(std::string_view command, const MachineAccess& machine) {
+  const auto tokens = command.contains("<<") ? std::nullopt : tokens_of(command);
+  return tokens && !std::ranges::all_of(programs_in(*tokens, true), [&](const std::string& it) {
+           return machine.check_program(it).has_value();
+         });
 }
 
 }  // namespace duckduckgoose::config

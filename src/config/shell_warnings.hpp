@@ -12,4 +12,7 @@ namespace duckduckgoose::config {
 [[nodiscard]] std::string validate_command(std::string_view command, bool is_check,
                                            const MachineAccess& machine);
 
+/// True if `command` is certain to fail because a program is missing.
+[[nodiscard]] bool lacks_program(std::string_view command, const MachineAccess& machine);
+
 }  // namespace duckduckgoose::config

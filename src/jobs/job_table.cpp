@@ -58,7 +58,7 @@ void finish(JobRecord& record, const JobRequest& request, Duration clock) {
     record.failures = 0;
   }
   if (!is_accepted) return;
-  record.excused = false;
+  record.excused.reset();
   record.exit_code = request.exit_code;
   record.lasted = request.lasted;
 }
@@ -104,7 +104,7 @@ JobVerdict advance_run(JobRecord& record, const JobRequest& request, const JobLe
 /// Records why a run that is due might never finish (J14, J15).
 void note_obstacles(JobRecord& record, const JobRequest& request, bool is_disabled) {
   if (record.exit_code) return;
-  if (!request.service.empty()) record.excused = is_disabled;
+  if (!request.service.empty() || !record.excused.has_value()) record.excused = is_disabled;
   if (record.attempts == 0 && request.start_error) record.start_error = request.start_error;
 }
 
@@ -112,7 +112,8 @@ void note_obstacles(JobRecord& record, const JobRequest& request, bool is_disabl
 std::uint8_t final_failures(const JobRecord& record, Duration clock, const JobLease& lease) {
   using enum RunState;
   const RunState state = record.state(clock, lease);
-  const bool counts = !record.excused && record.failures < failures_max &&
+  const bool is_judged = record.exit_code || record.excused == false;
+  const bool counts = is_judged && record.failures < failures_max &&
                       (state == failed || state == interrupted || state == missed);
   return static_cast<std::uint8_t>(record.failures + (counts ? 1 : 0));
 }
@@ -123,7 +124,7 @@ RunState JobRecord::state(Duration clock, const JobLease& lease) const {
   using enum RunState;
   if (exit_code) return exit_code == 0 ? RunState::succeeded : failed;
   if (attempts > 0) return might_run(*this, lease) ? running : interrupted;
-  if (start_error && !excused) return failed;
+  if (start_error && excused == false) return failed;
   return clock > invoked + join_window(period) ? missed : waiting;
 }
 

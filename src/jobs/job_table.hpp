@@ -139,7 +139,9 @@ struct JobRecord {
   bool service_down = false;
   /// How many earlier runs have failed since the last success, up to `failures_max` (J14).
   std::uint8_t failures = 0;
-  bool excused = false;  ///< The run is unfinished, and its service was last seen disabled.
+  /// Whether the service of an unfinished run was last seen disabled. None: that is unknown, as in
+  /// a record that was saved without this key.
+  std::optional<bool> excused{};
   std::optional<std::uint8_t> start_error{};  ///< As in JobRequest, until an attempt starts.
   bool operator==(const JobRecord&) const = default;
 

@@ -10,11 +10,12 @@
 namespace duckduckgoose::systemd {
 namespace {
 
-/// Debian's init-d-script supplies `status` to the scripts that use it.
+/// Debian's init-d-script supplies `status` to the scripts that use it. Without a daemon, that
+/// action always fails.
 bool mentions_status(const std::string& script, std::string_view form) {
   constexpr std::size_t script_size_max = std::size_t{1} << 20;
   const std::string text = os::read_or_empty(script, script_size_max);
-  return text.contains(form) || text.contains("init-d-script");
+  return text.contains(form) || (text.contains("init-d-script") && !text.contains("DAEMON=none"));
 }
 
 }  // namespace

@@ -64,8 +64,6 @@ inline constexpr bool json::omit_if_default<&jobs::JobRecord::service_down> = tr
 template <>
 inline constexpr bool json::omit_if_default<&jobs::JobRecord::failures> = true;
 template <>
-inline constexpr bool json::omit_if_default<&jobs::JobRecord::excused> = true;
-template <>
 inline constexpr bool json::omit_if_default<&JobStatus::failing> = true;
 template <>
 inline constexpr bool json::omit_if_default<&JobStatus::killed> = true;

@@ -49,6 +49,7 @@ void MovedService::update(Instant now, const wire::ServiceStatus& status, const 
       has_state_lasted(status, *status.holder)) {
     return succeed();
   }
+  if (keeps_taking_turns(now, status)) return succeed();
   const bool is_unknown =
       status.holder && !is_back_ && !status.free_in_ms && status.state.value_or(unknown) == unknown;
   const bool has_ended = !status.holder && status.waiting.empty();
@@ -89,6 +90,15 @@ void MovedService::note_failures(const wire::ServiceStatus& status) {
         failed_on(holder, status.vip_unusable.empty() ? "the link for its virtual IP is down"
                                                       : status.vip_unusable);
   }
+}
+
+/// A worker that handles one short batch in each turn never runs for `proven_uptime`.
+bool MovedService::keeps_taking_turns(Instant now, const wire::ServiceStatus& status) {
+  constexpr std::size_t turns_min = 3;
+  if (!status.holder || is_back_ || !status.token || !failure().empty()) return false;
+  if (turns_.empty()) first_turn_at_ = now;
+  turns_.insert(*status.token);
+  return turns_.size() >= turns_min && now >= first_turn_at_ + short_turns_time;
 }
 
 void MovedService::note_silence(const wire::GooseStatus& machine) {

@@ -17,6 +17,8 @@ class MovedService {
  public:
   /// How long the service must have run on its new machine.
   static constexpr Duration proven_uptime = std::chrono::seconds{1};
+  /// How long a program whose turns are all shorter than that must have taken them elsewhere.
+  static constexpr Duration short_turns_time = std::chrono::seconds{5};
   /// How long the runners' reports can lag behind the grants. Until then, a service that has just
   /// failed can seem to have ended, and a new goose can know nothing about its state.
   static constexpr Duration report_lag = std::chrono::milliseconds{500};
@@ -45,6 +47,7 @@ class MovedService {
 
  private:
   void note_failures(const wire::ServiceStatus& status);
+  [[nodiscard]] bool keeps_taking_turns(Instant now, const wire::ServiceStatus& status);
   void note_silence(const wire::GooseStatus& machine);
   void succeed();
 
@@ -54,6 +57,8 @@ class MovedService {
   /// The machines whose failure has been noted already, or had nothing to do with this move.
   std::set<NodeId> known_failures_;
   std::optional<wire::GooseStatus> successor_;  ///< The last other machine that held the service.
+  std::set<Token> turns_;  ///< The turns that have been seen on other machines.
+  Instant first_turn_at_;
   std::string failure_;
   std::string vip_failure_;  ///< Unlike `failure_`, this is forgotten once the VIPs are usable.
   /// Since when the service has been back, gone or in an unknown state.

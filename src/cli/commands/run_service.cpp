@@ -40,9 +40,9 @@ void warn_if_others_can_write(const ParsedCommand& call, const std::string& path
 
 /// An on-goose hook might install or mount the program.
 runner::FileProblems check_file(const config::ServiceFile& file, bool has_on_goose_hook) {
-  return {.warning = config::changed_file_warning(file),
-          .lacks_program = !has_on_goose_hook &&
-                           !config::validate_command(file.command, false, local_machine()).empty()};
+  return {
+      .warning = config::changed_file_warning(file),
+      .lacks_program = !has_on_goose_hook && config::lacks_program(file.command, local_machine())};
 }
 
 }  // namespace

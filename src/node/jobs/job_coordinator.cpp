@@ -29,7 +29,7 @@ wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobL
       .invoked = wall_time(job.invoked),
       .invoked_ms = ms_of(ago(job.invoked)),
       .attempts = job.attempts,
-      .exit_code = job.exit_code || job.excused ? job.exit_code : job.start_error,
+      .exit_code = job.exit_code || job.excused == true ? job.exit_code : job.start_error,
       .last_success = job.succeeded.transform(wall_time),
       .killed = job.killed,
       .service_down = job.service_down,

@@ -95,7 +95,7 @@ void ProgramLog::amend(Instant now, const std::string& name, names::Report& repo
   if (!entry.is_failure || now >= demoted_until(entry)) return;
   std::string text = fmt::format(
       "its program has ended during {} recent turns: it crashed, or it exited without ending its "
-      "turn, for example after an unhandled SIGTERM",
+      "turn, for example after an unhandled SIGTERM, or an exception ended the turn",
       entry.deaths);
   if (now < unhealthy_until(entry)) {
     if (report.trouble.empty()) report.trouble = std::move(text);

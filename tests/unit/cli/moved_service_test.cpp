@@ -60,6 +60,24 @@ TEST_F(PlannedMove, succeeds_once_the_service_has_run_elsewhere_for_a_second) {
   EXPECT_EQ(see(crashing()), "settled");
 }
 
+TEST_F(PlannedMove, succeeds_after_five_seconds_of_short_turns_unless_one_has_failed) {
+  for (const bool has_failed : {false, true}) {
+    move = {original(), NodeId{1}};
+    if (has_failed) glimpse(crashing());
+    for (std::uint64_t token = 3; token < 14; ++token) {
+      EXPECT_FALSE(move.is_settled());
+      auto turn = on(2, State::running, 100);
+      turn.token = Token{token};
+      glimpse(turn);
+    }
+    EXPECT_EQ(move.is_settled(), !has_failed);
+  }
+}
+
+TEST_F(PlannedMove, does_not_take_one_long_start_for_short_turns) {
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(see(on(2, State::starting, 100)), "open");
+}
+
 TEST_F(PlannedMove, succeeds_on_a_second_spare_after_a_failure) {
   EXPECT_EQ(see(crashing()), "open: web failed on n2: crash");
   EXPECT_EQ(see({}), "open: web failed on n2: crash");

@@ -6,14 +6,18 @@
 namespace duckduckgoose::config {
 namespace {
 
-/// The warning for `command` on a machine that has only `curl` and /bin/app.
-std::string flaw_on_small_machine(std::string_view command, bool is_check = true) {
+/// A machine that has only `curl` and /bin/app.
+MachineAccess small_machine() {
   MachineAccess machine;
   machine.check_program = [](const std::string& program) -> Expected<void> {
     if (program == "curl" || program == "/bin/app") return {};
     return refuse(exit_code::not_found, "no " + program);
   };
-  return validate_command(command, is_check, machine);
+  return machine;
+}
+
+std::string flaw_on_small_machine(std::string_view command, bool is_check = true) {
+  return validate_command(command, is_check, small_machine());
 }
 
 TEST(ShellWarnings, are_not_issued_for_valid_shell_commands) {
@@ -34,6 +38,7 @@ TEST(ShellWarnings, are_not_issued_for_valid_shell_commands) {
                               "curl -O x && ./x",
                               "curl || app",
                               "export PATH=/opt; app",
+                              "export \"PATH=/opt:$PATH\"; app",
                               ". /etc/app; app",
                               "env -i app",
                               "f() { app; }; f",
@@ -52,7 +57,16 @@ TEST(ShellWarnings, report_a_missing_program) {
         "cd /srv && exec /bin/ap", "cd /srv; /bin/ap|cat", "set -e; /bin/ap", "true && /bin/ap",
         "curl 2>&1 | /bin/ap", "env A=1 /bin/ap", "exec 2>&1; /bin/ap"}) {
     EXPECT_EQ(flaw_on_small_machine(command), "no /bin/ap") << command;
+    EXPECT_TRUE(lacks_program(command, small_machine())) << command;
   }
+}
+
+TEST(MissingProgram, is_certain_only_if_the_shell_has_nothing_else_to_run) {
+  for (const char* command : {"/bin/ap && curl", "/bin/ap -g 'daemon off;'", "/bin/ap;"})
+    EXPECT_TRUE(lacks_program(command, small_machine())) << command;
+  for (const char* command : {"/bin/app", "/bin/ap || /bin/app", "/bin/ap; exec /bin/app",
+                              "/bin/ap && curl || /bin/app", "/bin/ap 'a"})
+    EXPECT_FALSE(lacks_program(command, small_machine())) << command;
 }
 
 TEST(ShellWarnings, report_an_unclosed_quote) {

@@ -161,6 +161,17 @@ TEST_F(Jobs, missed_run_counts_unless_its_service_was_disabled) {
   }
 }
 
+TEST_F(Jobs, missed_run_does_not_count_if_its_record_does_not_say_whether_it_is_excused) {
+  static_cast<void>(send({}));
+  table.advance(2h);
+  ASSERT_TRUE(is_failing());
+  table.jobs.front().excused.reset();
+  EXPECT_FALSE(is_failing());
+  table.advance(22h);
+  static_cast<void>(send({}));
+  EXPECT_FALSE(is_failing());
+}
+
 TEST_F(Jobs, run_without_a_program_has_failed_unless_another_machine_starts_it) {
   finish(start_run(), 0);
   EXPECT_EQ(send({.start_error = 127}).verdict, finished);

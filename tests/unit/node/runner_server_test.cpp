@@ -35,6 +35,19 @@ struct Caller {
   bool has_ended = false;
 };
 
+/// Lets the invocation `job` create a run of the job `backup`.
+void create_run(TestCluster& cluster, Caller& job) {
+  jobs::JobResponse response;
+  for (const auto verdict : {jobs::JobVerdict::stale, jobs::JobVerdict::waiting}) {
+    job.heard.clear();
+    job.line->send(wire::encode_line(
+        jobs::JobRequest{.name = "backup", .period = 1h, .clock = response.clock}));
+    ASSERT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+    response = std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
+    ASSERT_EQ(response.verdict, verdict);
+  }
+}
+
 class RunnerServer : public ::testing::Test {
  protected:
   SingleNodeCluster cluster;
@@ -100,6 +113,25 @@ TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
   EXPECT_EQ(send(first.clock).verdict, jobs::JobVerdict::unconfirmed);
 }
 
+TEST(JobRecords, do_not_prevent_the_retirement_of_a_task_with_the_same_name) {
+  SingleNodeCluster cluster;
+  cluster.run_for(10s);
+  {
+    const Caller task{cluster};
+    task.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .stays = true}));
+    cluster.run_for(1s);
+  }
+  cluster.run_for(10s);
+  Caller job{cluster};
+  job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
+  ASSERT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+  ASSERT_NO_FATAL_FAILURE(create_run(cluster, job));
+  for (const std::string it : {"disable", "enable"})
+    EXPECT_LE(cluster.ask("a", "POST", "/names/backup/" + it, "{}").status, 202U) << it;
+  EXPECT_THAT(cluster.ask("a", "POST", "/names/backup/disable", "{}").body,
+              HasSubstr("is a scheduled job"));
+}
+
 // After the restart, no request makes the goose read the records in its new term.
 TEST(JobRecords, reach_new_voters_without_waiting_for_a_job) {
   SingleNodeCluster cluster;
@@ -107,15 +139,7 @@ TEST(JobRecords, reach_new_voters_without_waiting_for_a_job) {
   Caller job{cluster};
   job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
   ASSERT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
-  jobs::JobResponse response;
-  for (const auto verdict : {jobs::JobVerdict::stale, jobs::JobVerdict::waiting}) {
-    job.heard.clear();
-    job.line->send(wire::encode_line(
-        jobs::JobRequest{.name = "backup", .period = 1h, .clock = response.clock}));
-    ASSERT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
-    response = std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
-    ASSERT_EQ(response.verdict, verdict);
-  }
+  ASSERT_NO_FATAL_FAILURE(create_run(cluster, job));
   cluster.stop("a");
   cluster.restart("a");
   for (const char* const voter : {"b", "c"}) cluster.start(voter, {"a"});

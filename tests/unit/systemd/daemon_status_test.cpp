@@ -100,6 +100,7 @@ TEST(StatusAction, denies_that_the_daemon_is_running_only_with_exit_codes_1_to_3
   for (const char* const it :
        {"exit 4 # status", "exit 127 # status", "kill -9 $$ # status", "exit 0"})
     EXPECT_EQ(answer_of(it), std::nullopt) << it;
+  EXPECT_EQ(answer_of("DAEMON=none; exit 3 # init-d-script"), std::nullopt);
   EXPECT_EQ(answer_of("status=3; exit $status"), false);
   EXPECT_FALSE(denies_daemon(directory + "/web"));
   EXPECT_EQ(answer_of("case $1 in status) exit 3; esac"), false);
