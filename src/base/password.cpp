@@ -58,7 +58,8 @@ std::string without_password(std::string_view text) {
 std::string message_without_password(std::string_view message) {
   const std::size_t mark = std::min(message.find("://"), message.find('@'));
   const std::size_t word = message.rfind(' ', mark) + 1;  // npos + 1 is 0
-  if (start_after_key(message) <= word) return without_password(message);
+  if (const std::size_t start = start_after_key(message); start <= word)
+    return std::string{message.substr(0, start)} + "...";
   // Only a password that precedes an "@" can span several words.
   const std::size_t end = message.contains('@') ? nowhere : message.find(' ', word);
   const std::string_view suspect = message.substr(word, end - word);

@@ -105,7 +105,10 @@ JobVerdict advance_run(JobRecord& record, const JobRequest& request, const JobLe
 void note_obstacles(JobRecord& record, const JobRequest& request, bool is_disabled) {
   if (record.exit_code) return;
   if (!request.service.empty() || !record.excused.has_value()) record.excused = is_disabled;
-  if (record.attempts == 0 && request.start_error) record.start_error = request.start_error;
+  if (record.attempts == 0 && request.start_error) {
+    record.start_error = request.start_error;
+    record.address = request.address;
+  }
 }
 
 /// The number of failed runs in a row, if no further attempt of the latest run follows.

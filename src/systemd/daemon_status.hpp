@@ -24,9 +24,14 @@ namespace duckduckgoose::systemd {
 /// running. Other scripts print their usage, and exit with the same codes.
 [[nodiscard]] bool denies_daemon(const std::string& script);
 
+/// True if the script's daemon would be in the unit's control group, and its `status` action does
+/// not claim that it is running elsewhere. Many scripts exit with 0 for any action if a file is
+/// missing.
+[[nodiscard]] bool needs_process(const std::string& script);
+
 /// Decides from an init script's `status` action that its daemon has died, which systemd does not
 /// notice. Many scripts have no such action, or one that is wrong, so a script is believed only if
-/// it has said that the daemon is running since the unit started.
+/// it has said that the daemon is running since the unit started, or if the unit has no process.
 class DaemonStatus {
  public:
   /// The least time between the two denials that it takes. A daemon might be replacing itself.
@@ -35,6 +40,7 @@ class DaemonStatus {
   /// The ways to look at the machine, which tests replace.
   struct Probes {
     std::function<std::optional<bool>(const std::string& script)> is_daemon_running;
+    std::function<bool(const std::string& script)> needs_process;
     std::function<bool(pid_t)> is_alive;
   };
 

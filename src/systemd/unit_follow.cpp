@@ -154,7 +154,7 @@ class UnitFollower {
 
   /// Scripts are asked as soon as their units are active, because a daemon can die right away.
   void check_daemons() {
-    const DaemonStatus::Probes probes{is_daemon_running, os::is_alive};
+    const DaemonStatus::Probes probes{is_daemon_running, needs_process, os::is_alive};
     for (std::size_t i = 0; i < units_.size() && has_sigterm == 0 && !group_.is_stopping(); ++i) {
       const PolledUnit& it = polled_[i];
       if (!daemons_[i].has_died(os::now(), it.properties, it.processes, probes)) continue;

@@ -219,12 +219,18 @@ bool is_held_by_a_runner(const std::string& id) {
   });
 }
 
-/// A failed runner counts too. Otherwise, if two runners start together and one exits before the
-/// other checks, a different runner could survive on each machine, and the unit would run twice.
+/// A failed runner counts too, while its file exists. Otherwise, if two runners start together and
+/// one exits before the other checks, a different runner could survive on each machine, and the
+/// unit would run twice.
 bool has_runner(const std::string& name, int seconds) {
   if (os::is_runner_enabled(name) || is_runner_listening(name)) return true;
   const auto runner = query_unit("duckduckgoose@" + name + ".service", seconds);
-  return !runner || property_of(*runner, "ActiveState") != "inactive" || runner->contains("Job");
+  if (!runner || runner->contains("Job")) return true;
+  const std::string state = property_of(*runner, "ActiveState");
+  if (state != "failed") return state != "inactive";
+  std::error_code error;
+  const auto file = std::filesystem::path{config::names_directory} / name;
+  return std::filesystem::exists(file, error) || error;
 }
 
 std::string shared_unit_error(const UnitProperties& unit, const std::string& name,

@@ -225,8 +225,9 @@ Expected<int> run_handover(const ParsedCommand& call) {
     asked.timeout = std::max(left, node->timeout / 4);
   }
   auto done = hand_over(call.values, asked, before->status, request, show);
-  if (!done || !service || service->state != names::ServiceState::running || !service->holder)
-    return done;
+  if (!done || !service || !service->holder) return done;
+  using enum names::ServiceState;
+  if (service->state != running && service->state != starting) return done;
   const auto verified =
       verify_moves(call.values, *by_operator, service->holder->id, {&*service, 1}, end);
   return verified ? done : std::unexpected(verified.error());

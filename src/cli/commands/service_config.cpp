@@ -115,7 +115,7 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::MachineAccess
         continue;
       config.workload.warn(fmt::format(
           "the virtual IP {} is also set in {}/{}, so only one of the two services can run; "
-          "if that file is a backup copy, move it to another directory",
+          "if that file is a backup copy, move it to another directory and restart this runner",
           address->text, config::names_directory, other));
     }
   }

@@ -37,9 +37,9 @@ wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobL
   if (job.skipped > job.invoked + jobs::join_window(job.period))
     status.skipped = wall_time(*job.skipped);
   if (job.exit_code) status.lasted_ms = ms_of(job.lasted);
+  if (job.attempts > 0 || status.exit_code) status.address = job.address;
   if (job.attempts == 0) return status;
   status.id = job.node;
-  status.address = job.address;
   status.started = wall_time(job.started);
   if (status.state == jobs::RunState::running) status.lasted_ms = ms_of(ago(job.started));
   return status;

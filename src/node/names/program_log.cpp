@@ -94,11 +94,11 @@ void ProgramLog::amend(Instant now, const std::string& name, names::Report& repo
   const Entry& entry = entry_of(name);
   if (!entry.is_failure || now >= demoted_until(entry)) return;
   std::string text = fmt::format(
-      "its program has ended during {} recent turns: it crashed, or it exited without ending its "
-      "turn, for example after an unhandled SIGTERM, or an exception ended the turn",
+      "its program has ended during {} recent turns: it crashed, raised an exception or exited "
+      "without ending its turn, for example after an unhandled SIGTERM",
       entry.deaths);
   if (now < unhealthy_until(entry)) {
-    if (report.trouble.empty()) report.trouble = std::move(text);
+    if (report.trouble.empty()) report.trouble = text + "; this clears after 2 quiet minutes";
   } else if (report.state == names::ServiceState::waiting) {
     report.why = std::move(text);
   } else {

@@ -58,7 +58,7 @@ TEST(Election, rejects_invalid_names_and_options) {
     EXPECT_EQ(error_of("mail", options), EINVAL) << where;
   }
   ddg_options options = in_memory();
-  options.reserved[1] = 1;
+  options.reserved[0] = 1;
   EXPECT_EQ(error_of("mail", options), EINVAL);
   EXPECT_THROW(Election{"a b"}, std::system_error);
 }

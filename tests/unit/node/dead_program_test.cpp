@@ -125,7 +125,8 @@ TEST_F(DeadProgram, is_a_finding_from_the_third_death_until_two_minutes_after_th
   EXPECT_EQ(metric("failures_total"), "3");
   cluster.run_for(delay + ProgramLog::finding_time - 1s);
   EXPECT_EQ(metric("healthy"), "0");
-  EXPECT_THAT(trouble(), HasSubstr("it crashed, or it exited without ending its turn"));
+  EXPECT_THAT(trouble(),
+              HasSubstr("it crashed, raised an exception or exited without ending its turn"));
   cluster.run_for(2s);
   EXPECT_EQ(metric("healthy"), "");
   EXPECT_EQ(get("c", "/names"), R"({"names":[]})");

@@ -21,7 +21,8 @@ struct InitScript : ::testing::Test {
       ++calls;
       return answer;
     };
-    const DaemonStatus::Probes probes{ask, [this](pid_t it) { return alive.contains(it); }};
+    const DaemonStatus::Probes probes{ask, [this](const auto&) { return is_process_needed; },
+                                      [this](pid_t it) { return alive.contains(it); }};
     bool has_died = false;
     for (int i = 0; i < count; ++i) {
       now += interval;
@@ -39,6 +40,7 @@ struct InitScript : ::testing::Test {
       {"SourcePath", "/etc/init.d/web"}, {"ActiveState", "active"}, {"InvocationID", "a"}};
   std::set<pid_t> alive{7, 8};
   std::optional<bool> answer = true;
+  bool is_process_needed = false;
   int calls = 0;
   Instant now;
   DaemonStatus status;
@@ -63,6 +65,18 @@ TEST_F(InitScript, is_not_believed_unless_it_has_once_said_running_since_this_st
   unit["InvocationID"] = "b";
   EXPECT_FALSE(has_died_after(128));
   EXPECT_EQ(calls, 1 + 8);
+}
+
+TEST_F(InitScript, has_died_if_it_needs_a_process_and_has_had_none_for_2_s) {
+  alive.clear();
+  answer = false;
+  EXPECT_FALSE(has_died_after(20));
+  is_process_needed = true;
+  unit["InvocationID"] = "b";
+  EXPECT_FALSE(has_died_after(20, 100ms));
+  EXPECT_TRUE(has_died_after(1, 100ms));
+  alive = {7};
+  EXPECT_FALSE(has_died_after(20));
 }
 
 TEST_F(InitScript, must_deny_twice_in_a_row) {
@@ -105,6 +119,25 @@ TEST(StatusAction, denies_that_the_daemon_is_running_only_with_exit_codes_1_to_3
   EXPECT_FALSE(denies_daemon(directory + "/web"));
   EXPECT_EQ(answer_of("case $1 in status) exit 3; esac"), false);
   EXPECT_TRUE(denies_daemon(directory + "/web"));
+  std::filesystem::remove_all(directory);
+}
+
+TEST(StatusAction, shows_that_a_process_is_needed_unless_the_daemon_might_run_elsewhere) {
+  std::string directory = "/tmp/ddg-status-XXXXXX";
+  ASSERT_NE(mkdtemp(directory.data()), nullptr);
+  const auto needs = [script = directory + "/web"](const char* guard, const char* start, int code) {
+    std::ofstream{script} << "#!/bin/sh\n"
+                          << guard << " || exit 0\ncase $1 in start) " << start
+                          << ";; status) exit " << code << ";; *) echo Usage; exit 2; esac\n";
+    std::filesystem::permissions(script, std::filesystem::perms::owner_all);
+    return needs_process(script);
+  };
+  EXPECT_TRUE(needs("true", "start-stop-daemon --start", 3));
+  EXPECT_TRUE(needs("false", "start-stop-daemon --start", 3));
+  EXPECT_FALSE(needs("true", "start-stop-daemon --start", 0));
+  EXPECT_FALSE(needs("true", "start-stop-daemon --start", 4));
+  EXPECT_FALSE(needs("true", "start-stop-daemon --start --exec /bin/su -- - app", 3));
+  EXPECT_FALSE(needs("true", "ip route add", 3));
   std::filesystem::remove_all(directory);
 }
 

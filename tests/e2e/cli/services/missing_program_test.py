@@ -32,6 +32,18 @@ class MissingProgram(ServiceTest):
         program.symlink_to("/bin/true")
         harness.until("the finding is gone", lambda: not self.blamed())
 
+    def test_makes_a_handover_prefer_another_spare(self):
+        self.run_at(self.a.port)
+        self.until_state("running")
+        self.run_at(self.b.port, "--priority", "1")
+        self.until_machines("running", "waiting")
+        (NAMES / self.name).write_text(f"CMD={self.folder}/mailer\n")
+        self.start_spare(self.c)
+        harness.until("the spare is a finding", self.blamed)
+        code, out, err = self.a.command("handover", "--name", self.name)
+        self.assertEqual((code, err), (0, ""))
+        self.assertIn(self.b.address, out)
+
 
 if __name__ == "__main__":
     sandbox.main()

@@ -179,11 +179,11 @@ class PlannedMove(ServiceTest):
         self.begin("--once", cmd=["sleep", "0.5"])
         self.assertEqual(self.a.command("cordon", *AMPLE)[::2], (0, ""))
 
-    def test_service_that_was_not_running_before_is_not_followed(self):
+    def test_service_that_was_starting_before_is_followed_only_by_handover(self):
         self.run_at(self.a.port, "--health", "false", "--start-timeout", "80s")
         self.run_at(self.b.port, "--health", "false", "--start-timeout", "80s")
         self.until_machines("starting", "waiting")
-        self.assertEqual(self.hand_over()[::2], (0, ""))
+        self.assertEqual(self.hand_over(*BRIEF)[0], harness.TRY_AGAIN)
         self.until_machines("starting", "waiting")
         self.assertEqual(self.c.command("cordon", self.entry()["goose"]["id"])[::2], (0, ""))
 

@@ -298,6 +298,15 @@ class Option(unit_test.WithScript):
         self.assert_says(self.runner(), "waiting for the local node")
         self.assertEqual(guarded(self.runtime), {})
 
+    def test_failed_runner_of_another_service_counts_only_while_its_file_exists(self) -> None:
+        own = LOADED["DropInPaths"]
+        self.unit_is("failed", DropInPaths=f"{own} {own.replace('-web.conf', '-db.conf')}")
+        for name in "web", "db":
+            (NAMES / name).write_text("UNIT=web")
+        self.assert_ends(self.runner(), harness.CONFIGURATION, "belongs to two services")
+        (NAMES / "db").unlink()
+        self.assert_says(self.runner(), "waiting for the local node")
+
     def test_refuses_an_unsuitable_unit_and_does_not_leave_a_guard_behind(self) -> None:
         other = LOADED["DropInPaths"].replace("-web.conf", "-db.conf")
         oneshot = {"Type": "oneshot", "RemainAfterExit": "yes", "ExecStop": "{ path=down }"}
