@@ -19,6 +19,10 @@ class FileWatch {
 
   /// The result of the last check that has finished.
   [[nodiscard]] const FileProblems& problems() const { return problems_; }
+  /// Until this time, other machines should be preferred because the program is missing here.
+  [[nodiscard]] Instant unfit_until() const {
+    return problems_.lacks_program ? Instant::max() : Instant{};
+  }
 
  private:
   struct Result;

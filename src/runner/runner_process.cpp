@@ -437,9 +437,8 @@ void RunnerProcess::update_request() {
     lease_source_->set_unconfirmed_stop(false);
   const supervise::Supervisor& supervisor = driver_->supervisor();
   const supervise::StandAside& aside = supervisor.stand_aside();
-  lease_source_->set_failures(
-      aside.recent_retry(net::Loop::now()) != nullptr,
-      file_watch_.problems().lacks_program ? Instant::max() : aside.demotion().until);
+  lease_source_->set_failures(aside.recent_retry(net::Loop::now()) != nullptr,
+                              std::max(aside.demotion().until, file_watch_.unfit_until()));
   if (lease_source_->turn().has_offer(ReleaseReason::unhealthy) &&
       supervisor.service().health().is_passing())
     lease_source_->withdraw_offer();
