@@ -19,7 +19,7 @@ constexpr std::chrono::seconds sweep_wait_max{1};
 
 struct Search {
   const std::string& run_id;
-  std::uint64_t began;
+  std::uint64_t began = 0;
   const OnProcess& on_found;
   bool might_have_more = false;
   bool has_begun = false;
