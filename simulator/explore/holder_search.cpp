@@ -114,6 +114,14 @@ void HolderSearch::try_move(Index index, Move::Kind kind, std::size_t place, std
   add(next);
 }
 
+void HolderSearch::want_shorter_promise(State& state) {
+  names::NameAllocator allocator = allocators_[state.allocator];
+  static_cast<void>(allocator.next_promise(now_at(state, state.goose), holder_promise));
+  const std::uint64_t print = print_of(allocator);
+  state.allocator = allocators_.keep(std::move(allocator), print);
+  state.promise = Promise::gets_shorter;
+}
+
 void HolderSearch::make(State& state, Move move) {
   HolderTally& left = state.left;
   switch (move.kind) {
@@ -151,14 +159,8 @@ void HolderSearch::make(State& state, Move move) {
     case Move::Kind::end:
       --left.ends;
       return move_machine(state, move.place, {HolderEvent::Kind::end, move.detail});
-    case Move::Kind::want_shorter: {
-      names::NameAllocator allocator = allocators_[state.allocator];
-      static_cast<void>(allocator.next_promise(now_at(state, state.goose), holder_promise));
-      const std::uint64_t print = print_of(allocator);
-      state.allocator = allocators_.keep(std::move(allocator), print);
-      state.promise = Promise::gets_shorter;
-      return;
-    }
+    case Move::Kind::want_shorter:
+      return want_shorter_promise(state);
     case Move::Kind::get_shorter:
       state.promise = Promise::is_short;
       return;

@@ -120,6 +120,7 @@ class HolderSearch {
   void go_on_from(Index index);
   void try_move(Index index, Move::Kind kind, std::size_t place = 0, std::size_t detail = 0);
   void make(State& state, Move move);
+  void want_shorter_promise(State& state);
   void move_machine(State& state, std::size_t place, HolderMachines::Event event);
   void pass(State& state, bool renews);
   void deliver_all(State& state);

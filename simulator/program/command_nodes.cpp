@@ -31,7 +31,7 @@ int run_command(const std::string& name, std::uint64_t seeds, std::uint64_t from
                 bool keeps_going) {
   Report report{name};
   const std::string replay = name + " --only";
-  const std::uint64_t done = run_seeds<Run>(replay.c_str(), seeds, from, keeps_going, report);
+  const std::uint64_t done = run_seeds<Run>(replay, seeds, from, keeps_going, report);
   std::printf("%s\n", report.closing("seeds", done).c_str());
   return report.violations() == 0 ? 0 : 1;
 }
