@@ -243,6 +243,7 @@ class NewCluster(RoleTest):
 
 class ChangedService(RoleTest):
     def test_moves_only_once_and_never_runs_on_two_machines(self):
+        self.variables["duckduckgoose_private"] = []  # Otherwise, --diff shows nothing.
         self.play()
         starts, before = self.starts(), self.invocations(MAIL)
         active = starts["mailer"][-1][0]
@@ -254,8 +255,7 @@ class ChangedService(RoleTest):
 
         self.services["mail"]["DUCK_READY"] = "test -e /run/ready"
         files = self.files()
-        self.assertIn("+DUCK_READY=test -e /run/ready", self.play(
-            "--check", "--diff", "--extra-vars", '{"duckduckgoose_private": []}'))
+        self.assertIn("+DUCK_READY=test -e /run/ready", self.play("--check", "--diff"))
         self.assertEqual((self.files(), self.invocations(MAIL)), (files, before))
         self.play_fails("no machine can take over", *QUICKLY)
         self.assertEqual(self.starts(), starts)
