@@ -57,9 +57,9 @@ foreach(name library_tests net_tests real_node_tests os_tests trust_tests)
 endforeach()
 """,
 }
-# The total consists of nine steps (bootstrap, earlier-package, clang-tidy, chaos, three kinds of
+# The total consists of ten steps (bootstrap, earlier-package, clang-tidy, chaos, four kinds of
 # nodes, stores and leftovers), three builds, and the tests of the dev, release and tsan presets.
-ALL_PASSED = f"{9 + 3 + (4 + 3 + 2)} passed, 0 failed"
+ALL_PASSED = f"{10 + 3 + (4 + 3 + 2)} passed, 0 failed"
 # The total consists of two steps (bootstrap and leftovers), one build and two tests.
 QUICK_PASSED = f"{2 + 1 + 2} passed, 0 failed"
 SKIPPING = """

@@ -14,8 +14,9 @@ import unittest
 
 from tests.support import ROOT
 
-FUNCTIONS = ["fd", "goes_on", "goose", "join", "leave", "left_ms", "memory_lose", "memory_move",
-             "report_problem", "sleep", "sleep_fd", "stopped", "wait", "wake", "why"]
+FUNCTIONS = ["close", "defer_sigterm", "fd", "goes_on", "goose", "join", "leave", "left_ms",
+             "memory_lose", "memory_move", "report_crash", "report_problem", "sleep", "sleep_fd",
+             "stopped", "wait", "wake", "why"]
 PROJECT = """
 cmake_minimum_required(VERSION 3.18)
 project(mailer LANGUAGES CXX)

@@ -292,6 +292,7 @@ class SecondServiceFile(UnitRunnerTest):
 
     def test_with_a_runner_on_this_machine_is_refused(self) -> None:
         self.unit_is("inactive", **WITH_COPY)
+        (unit_test.NAMES / "web.bak").write_text("UNIT=web")
         for state in "activating", "active", "failed":
             self.other_runner_is(state)
             self.assert_ends(self.runner(self.goose.port), harness.CONFIGURATION, "web and web.bak")
