@@ -170,7 +170,7 @@ class Groups(machines.MachinesTest):
     def finish_a_start_before_a_move(self, holder: machines.Machine) -> machines.Machine:
         """A move waits for a unit that is still starting, even if the runner is killed."""
         (self.shared / "hold-stack-start").touch()
-        holder.run("duckduckgoose handover --name shop")
+        holder.run("duckduckgoose handover --name shop --no-verify")
         slow = self.until_step("stack start begins")
         self.begin_move(slow, lambda: " stopping " in slow.call("duckduckgoose status")[1])
         (self.shared / "calls").touch()
