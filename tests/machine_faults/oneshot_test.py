@@ -43,7 +43,8 @@ ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 """
 # The only action of the init script that is not in the unit itself.
 STATUS_ACTION = """#!/bin/sh
-case $1 in status) /sbin/start-stop-daemon --status --pidfile /run/${0##*/}.pid; esac
+file=/run/${0##*/}
+case $1 in status) /sbin/start-stop-daemon --status --pidfile $file.pid && touch $file.seen; esac
 """
 ONESHOT_SECTION = "Oneshot and RemainAfterExit units"
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
@@ -301,6 +302,8 @@ class Case:
         """The init script's `status` action reveals the crash, so the daemon is restarted."""
         self.a.run("install -D status-action /etc/init.d/asked")
         self.run_on_a()
+        harness.until("the script has said that its daemon is running",
+                      lambda: self.a.call("test -e /run/asked.seen")[0] == 0)
         self.a.run("duckduckgoose wait --name asked --running; kill -KILL $(</run/asked.pid)")
         self.until_lines(["a begin", "a begin"])
 
