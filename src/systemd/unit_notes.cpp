@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "config/text.hpp"
+#include "health/text.hpp"
 #include "net/loop.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
@@ -90,11 +91,11 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
     return fmt::format(
         "is enabled for {} by a symlink in /run/systemd; run `systemctl disable --runtime --now "
         "{}`, or disable the generator that creates the symlink",
-        config::abbreviate_list(list_items(unit, {"WantedBy", "RequiredBy"}), named_units_max),
+        health::abbreviate_list(list_items(unit, {"WantedBy", "RequiredBy"}), named_units_max),
         config::shell_quote(id));
   }
   if (starters.empty()) return {};
-  return "is started at boot by " + config::abbreviate_list(starters, named_units_max) +
+  return "is started at boot by " + health::abbreviate_list(starters, named_units_max) +
          "; remove that dependency";
 }
 
@@ -202,7 +203,7 @@ std::optional<std::vector<std::string>> dependency_warnings(const UnitProperties
   }
   if (!others.empty()) {
     notes.push_back(
-        id + " pulls in " + config::abbreviate_list(others, named_units_max) +
+        id + " pulls in " + health::abbreviate_list(others, named_units_max) +
         "; dependencies do not move with the service, so make sure that they can safely run on "
         "all machines at once");
   }

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/client/status_text.hpp"
-#include "cli/doctor/findings.hpp"
+#include "health/findings.hpp"
 #include "results_example.hpp"
 
 /// Tests the findings about nodes that do not respond although other nodes might be connected to
@@ -293,7 +293,7 @@ TEST(Version, is_older_if_its_build_time_is_earlier_or_missing) {
 TEST(Reach, pair_is_reported_only_if_new_connections_fail_in_both_directions) {
   ProbeResults results = test::three_nodes();
   const wire::Reach closed{.why = "no response"};
-  results.pairs = {PairTest{{{"a:4001", closed}, {"c:4001", closed}}}};
+  results.pairs = {health::PairTest{{{"a:4001", closed}, {"c:4001", closed}}}};
   EXPECT_THAT(told(results),
               ElementsAre(testing::StartsWith("a:4001 cannot open a new connection to c:4001")));
   results.pairs[0][1].result = wire::Reach{.reached = true};
@@ -315,7 +315,7 @@ TEST(Reach, address_that_a_machine_lacks_is_a_note_unless_the_node_is_behind_nat
   results.nodes[2].dial_address = "localhost:4001";
   EXPECT_THAT(collect_notes(results), testing::SizeIs(1));
   results.nodes[2].dial_address.clear();
-  results.nodes[2].relay = Relay{};
+  results.nodes[2].relay = health::Relay{};
   EXPECT_THAT(collect_notes(results),
               ElementsAre(testing::Field(&wire::Finding::what,
                                          testing::ContainsRegex("^c:4001 .* HOST:PORT"))));
@@ -325,7 +325,7 @@ TEST(Reach, address_that_a_machine_lacks_is_a_note_unless_the_node_is_behind_nat
 
 TEST(Reach, lost_connection_to_a_node_behind_nat_is_explained_from_its_side) {
   ProbeResults results = test::three_nodes();
-  results.nodes[2].relay = Relay{};
+  results.nodes[2].relay = health::Relay{};
   wire::MemberStatus& inwards = results.nodes[0].status->members[2];
   wire::MemberStatus& outwards = results.nodes[2].status->members[0];
   inwards.connected = outwards.connected = false;

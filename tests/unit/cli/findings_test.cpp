@@ -1,4 +1,4 @@
-#include "cli/doctor/findings.hpp"
+#include "health/findings.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

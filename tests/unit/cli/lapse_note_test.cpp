@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "cli/client/status_text.hpp"
-#include "cli/doctor/findings.hpp"
+#include "health/findings.hpp"
 #include "results_example.hpp"
 
 namespace duckduckgoose::cli {

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/doctor/probe_results.hpp"
+#include "cli/doctor/probes.hpp"
 
 /// Responses from three healthy nodes, for the tests of `status --all`.
 namespace duckduckgoose::cli::test {

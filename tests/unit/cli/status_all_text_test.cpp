@@ -7,7 +7,7 @@
 #include <chrono>
 #include <set>
 
-#include "cli/doctor/findings.hpp"
+#include "health/findings.hpp"
 #include "os/exit_code.hpp"
 #include "results_example.hpp"
 
