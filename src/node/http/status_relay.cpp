@@ -31,8 +31,9 @@ Result within_body_limit(std::string body) {
 }  // namespace
 
 bool StatusRelay::is_relayed(const wire::Call& call) {
-  return call.method == "GET" && (call.target == local_status || call.target == local_history ||
-                                  call.target == local_names || voter_to_reach(call));
+  return call.method == "GET" &&
+         (call.target == local_status || call.target == brief_target ||
+          call.target == local_history || call.target == local_names || voter_to_reach(call));
 }
 
 void StatusRelay::forward(const net::Request& request, net::Responder responder) {
@@ -41,7 +42,7 @@ void StatusRelay::forward(const net::Request& request, net::Responder responder)
   const auto id = wire::parse_node_id(node);
   const wire::Call call{.method = "GET",
                         .target = "/local" + std::string{rest.substr(node.size())}};
-  if (!id || !is_relayed(call)) {
+  if (!id || !is_relayed(call) || call.target == brief_target) {
     return responder.answer(response_of(
         bad_request("Invalid path: expected /peers/ID/status, /peers/ID/history, "
                     "/peers/ID/names or /peers/ID/reach/ID, where ID is a node's full ID.")));
@@ -95,6 +96,8 @@ void StatusRelay::probe(NodeId id, OnResult on_result) {
 void StatusRelay::serve(const wire::Call& call, OnResult on_result) {
   if (const auto voter = voter_to_reach(call)) return probe(*voter, std::move(on_result));
   if (call.target == local_status) return on_result(within_body_limit(status_.diagnostic_status()));
+  if (call.target == brief_target)
+    return on_result(within_body_limit(wire::to_json(status_.brief_status())));
   if (call.target == local_history) {
     wire::History history =
         inputs_.context.history.latest(inputs_.engine.record().cluster.id, History::tenures_max);

@@ -23,12 +23,15 @@ class StatusRelay {
   /// Forwards a client's request to the node that its path names.
   void forward(const net::Request& request, net::Responder responder);
 
-  /// True if `call` is a request that another node has forwarded with forward().
+  /// True if `call` is a request that another node has forwarded with forward(), or is for
+  /// `brief_target`.
   [[nodiscard]] static bool is_relayed(const wire::Call& call);
   /// Responds to a call for which is_relayed() is true.
   void serve(const wire::Call& call, OnResult on_result);
 
   static constexpr std::string_view path = "/peers/";
+  /// The target with which the goose asks a member for StatusEndpoints::brief_status().
+  static constexpr std::string_view brief_target = "/local/brief";
 
  private:
   /// Requests beyond this limit are refused with 503, so that they cannot use up Peers::calls_max.

@@ -209,7 +209,13 @@ class Peers {
     return redialer_.why_unreachable(id);
   }
   /// True if the cause behind why_unreachable() is that the two nodes have different secrets.
-  [[nodiscard]] bool has_other_secret(NodeId id) const { return redialer_.has_other_secret(id); }
+  [[nodiscard]] bool has_other_secret(NodeId id) const {
+    return dial_error(id).value_or(net::DialError{}).has_other_secret;
+  }
+  /// See Redialer::dial_error().
+  [[nodiscard]] std::optional<net::DialError> dial_error(NodeId id) const {
+    return redialer_.dial_error(id);
+  }
 
   [[nodiscard]] const LinkCounts& counts() const { return counts_; }
   [[nodiscard]] LinkCounts& counts() { return counts_; }

@@ -42,6 +42,16 @@ class Stranger {
   [[nodiscard]] bool has_heard(const std::string& text) const {
     return std::ranges::any_of(heard_, [&](const auto& it) { return it.contains(text); });
   }
+  /// The calls to this target that the node has sent so far.
+  [[nodiscard]] std::vector<wire::Call> calls(const std::string& target) const {
+    std::vector<wire::Call> all;
+    for (const std::string& it : heard_) {
+      const wire::Frame frame = *wire::decode_frame(it);
+      const auto* const call = std::get_if<wire::Call>(&frame);
+      if (call != nullptr && call->target == target) all.push_back(*call);
+    }
+    return all;
+  }
   [[nodiscard]] bool is_linked() const { return !end_; }
   [[nodiscard]] wire::Hello theirs() const {
     return std::get<wire::Hello>(*wire::decode_frame(heard_.front()));
