@@ -7,8 +7,9 @@ tests/released/with_programs.py builds the released binaries and runs this test 
 
 import json
 
-from tests.support import harness, status_client
+from tests.support import harness, probes, status_client
 from tests.support.release_fixture import EARLIER, NOW, ReleasesTest
+from tests.support.runner_fixture import Runner
 
 
 class Released(ReleasesTest):
@@ -59,6 +60,22 @@ class Released(ReleasesTest):
             self.assertLessEqual(status_client.problem_codes(answer), {"other_version"})
             self.assertEqual(sorted(it["status"]["id"] for it in answer["nodes"]),
                              sorted(it.status()["id"] for it in nodes), err)
+
+    def test_findings_say_what_is_unchecked_without_calling_an_old_nodes_service_down(self):
+        new, old, other = nodes = self.cluster_of(NOW, EARLIER, NOW)
+        for node in old, new:
+            self.node(Runner, node.port).start_for("mail", "--", "sleep", "1d")
+            harness.until("the runner is listed", lambda it=node: any(
+                machine["address"] == it.address for service in self.ask(new, "/names")["names"]
+                if service.get("state") == "running" for machine in service["machines"]))
+
+        def problems():
+            findings = json.loads(probes.probe(other, "/findings")[1]).get("findings", [])
+            return [(it["code"], it["nodes"]) for it in findings if it["code"] != "other_version"]
+        for goose in new, old:
+            self.hand_over(nodes, goose, goose)
+            harness.until("the old node is the only problem",
+                          lambda: problems() == [("unchecked", [old.address])])
 
 
 if __name__ == "__main__":
