@@ -69,6 +69,61 @@ class Page(PageTest):
         links = self.run_in_page("[...document.querySelectorAll('#moved a')].map((it) => it.href)")
         self.assertIn(f"http://{goose.address}/", links)
 
+    def test_note_about_a_redirect_goes_when_the_node_is_back(self):
+        node = self.fake_node()
+        me = node.status["members"][0]
+        former = me | {"id": "0" * 16, "address": "old:1", "mode": "duck"}
+        node.say(members=[me, former | {"connected": False}])
+        self.browser.open(f"http://{node.address}/#from=old:1")
+        harness.until("the page is 7 s old", lambda: self.run_in_page("performance.now() > 7000"))
+        self.until_shown("old:1 stopped responding, so you were redirected")
+        node.say(members=[me, former])
+        self.until_shown("is the goose", without=["redirected"])
+
+    def test_warns_long_before_it_gives_up_on_a_suspended_goose(self):
+        node = self.first()
+        self.look_at(node)
+        self.until_shown(f"{node.address} is the goose")
+        os.kill(node.pid(), signal.SIGSTOP)
+        self.until_shown(f"Waiting for {node.address} to respond")
+        self.assertNotEqual(self.run_in_page("document.body.dataset.look"), "good")
+
+    def test_keeps_the_focus_and_the_selection_when_it_redraws(self):
+        node = self.fake_node()
+        self.look_at(node)
+        self.until_shown("Machines")
+        self.run_in_page("""document.querySelector('.name').click();
+            document.querySelector('.panel .copy').focus();
+            getSelection().selectAllChildren(document.querySelector('.panel code'))""")
+        ask = "[document.activeElement.ariaLabel, getSelection().toString()]"
+        before = self.run_in_page(ask)
+        self.assertTrue(all(before), f"expected a focus and a selection: {before}")
+        me = node.status["members"][0]
+        joined = {"id": "0" * 16, "address": "a:1", "voter": False, "connected": True}
+        node.say(members=[me, joined])
+        self.until_shown("a:1 non-voter")
+        self.assertEqual(self.run_in_page(ask), before)
+
+    def test_names_the_time_zone_of_the_browser(self):
+        self.browser.call("Emulation.setTimezoneOverride", timezoneId="Asia/Tokyo")
+        self.addCleanup(self.browser.call, "Emulation.setTimezoneOverride", timezoneId="")
+        self.look_at(self.fake_node())
+        self.until_shown("times in Asia/Tokyo")
+
+    def test_selected_outage_does_not_cover_the_names_on_a_phone(self):
+        node = self.fake_node()
+        last = node.history["tenures"][0] | {"from": "2026-01-01T03:29:00.000Z", "gap_ms": 1700000}
+        before = last | {"token": last["token"] - 1, "from": "2026-01-01T03:00:00.000Z"}
+        node.history = {"now": "2026-01-01T03:30:00.000Z", "tenures": [last, before]}
+        self.browser.look_like(390, 1600)
+        self.addCleanup(self.browser.look_like, 1120, 800)
+        self.look_at(node)
+        self.until_shown("No goose for 28 min")
+        on_top = self.run_in_page("""{
+            const { x, y, width, height } = document.querySelector('.name b').getClientRects()[0];
+            document.elementFromPoint(x + width / 2, y + height / 2).textContent }""")
+        self.assertEqual(on_top, node.status["address"])
+
     def test_shows_untrusted_html_as_plain_text(self):
         bad = "<script>document.title='bad'</script><img src=x onerror=document.title='bad'>"
         nodes = self.cluster(3)
@@ -124,7 +179,7 @@ class Page(PageTest):
         self.until_shown("new:1 is the goose")
         self.run_in_page("""titles = [];
             new MutationObserver(() => titles.push($("goose").textContent))
-                .observe($("goose"), { childList: true, subtree: true })""")
+                .observe($("goose"), { childList: true, characterData: true, subtree: true })""")
         newer = node.status
         node.say(**{key: old.status[key] for key in new})
         node.say(**newer | {"cluster": "later"})

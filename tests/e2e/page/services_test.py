@@ -124,6 +124,36 @@ class Services(ServicesTest):
         node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
         self.until_shown("spares: b unreachable: c")
 
+    def test_show_the_reason_of_each_machine_that_stands_aside(self):
+        for why, words in (("cordoned", "not a spare: b and c (cordoned)"),
+                           ("full", "not a spare: b (cordoned) not a spare: c (full)")):
+            self.show(service("web", waiting=[], machines=[
+                B | {"state": "aside", "why": "cordoned"}, C | {"state": "aside", "why": why}]))
+            self.until_shown(words)
+
+    def test_first_service_or_job_is_looked_for_as_often_as_any_other(self):
+        node = self.show()
+        self.until_shown("a is the goose")
+        self.run_in_page("events = 0; stream.addEventListener('state', () => ++events)")
+        harness.until("the page has asked twice for both lists",
+                      lambda: min(map(node.asked.count, ("/names", "/jobs"))) >= 2)
+        self.assertLess(self.run_in_page("events"), 15, "expected a request every few events")
+
+    def test_narrow_bars_show_the_part_in_which_similar_names_differ(self):
+        tenures = [{"goose": {"id": str(it) * 16, "address": f"frankfurt-production-{it}:1"},
+                    "token": 7 - it, "from": at(f"{10 - 5 * it:02}:00")} for it in range(3)]
+        self.browser.look_like(1120, 800)
+        self.show(service("web"), past=[{"name": "web", "tenures": tenures}])
+        self.until_shown("web started on frankfurt-production-2")
+        ends = self.run_in_page("""[...document.querySelectorAll('#lanes .tenure')].map((bar) => {
+            const range = new Range(), text = bar.lastChild;
+            range.setStart(text, text.length - 1);
+            range.setEnd(text, text.length);
+            const overflow = range.getClientRects()[0].right - bar.getClientRects()[0].right;
+            return overflow < 1 && `${range}`;
+        })""")
+        self.assertEqual(ends, ["2", "1", "0"])
+
     def test_are_shown_as_unknown_if_the_service_list_cannot_be_refreshed(self):
         node = self.show(service("web"))
         self.until_shown("web is running on a")

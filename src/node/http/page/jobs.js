@@ -1,18 +1,11 @@
 // Fetches the latest run of each scheduled job, and shows one line per job.
 
-let jobs = null;               // The entries of /jobs. null: not received yet.
-let jobsCame = 0;              // When `jobs` arrived.
-let jobsQuestion = { at: 0 };  // The time and the goose's `token` at the last request.
+let jobs = null;   // The entries of /jobs. null: not received yet.
+let jobsCame = 0;  // When `jobs` arrived.
 
-async function followJobs() {
-  const every = jobs?.length === 0 ? 10 * servicesEvery : servicesEvery;
-  const isDue = jobsQuestion.token !== state.token || Date.now() - jobsQuestion.at >= every;
-  if (!state.goose || jobsQuestion.isOpen || !isDue) return;
-  jobsQuestion = { at: Date.now(), token: state.token, isOpen: true };
+async function readJobs() {
   const next = await ask("/jobs").catch(() => null);
-  jobsQuestion.isOpen = false;
   if (next) [jobs, jobsCame] = [next.jobs, Date.now()];
-  draw();
 }
 
 const jobLooks = { failed: "bad", missed: "bad", interrupted: "bad" };
@@ -35,7 +28,7 @@ function cellsOfJob(job, isFresh) {
 
 /// Jobs that need attention come first, because a long list is collapsed.
 function drawJobs(hasGoose) {
-  const isFresh = hasGoose && Date.now() - jobsCame < 3 * servicesEvery;
+  const isFresh = hasGoose && Date.now() - jobsCame < answerLasts;
   const rank = (it) => jobLooks[it.state] ? 0 : it.skipped ? 1 : 2;
   const rows = [...jobs ?? []].sort((a, b) => rank(a) - rank(b) || byName(a.name, b.name))
     .map((it) => cellsOfJob(it, isFresh));

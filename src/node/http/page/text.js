@@ -73,20 +73,47 @@ function tick() {
   }
 }
 
-/// Redraws an element, but only if `facts` have changed. Otherwise the user would lose their text
-/// selection, and a screen reader would read everything again. Expanded sections and the focus are
-/// restored by ID.
+/// Makes the children of `parent` look like `wanted`. It keeps the nodes that it can, because the
+/// focus, the text selection and an expanded section would be lost with them.
+function update(parent, wanted) {
+  const ids = new Set(wanted.map((it) => it.id));
+  for (const it of [...parent.children]) if (it.id && !ids.has(it.id)) it.remove();
+  let old = parent.firstChild;
+  for (const next of wanted) {
+    if (old?.nodeName !== next.nodeName || old.id !== next.id) {
+      parent.insertBefore(next, old);
+      continue;
+    }
+    if (old instanceof Text) {
+      if (old.data !== next.data) old.data = next.data;
+    } else {
+      for (const name of new Set([...old.getAttributeNames(), ...next.getAttributeNames()])) {
+        const value = next.getAttribute(name);
+        if (name === "open" || value === old.getAttribute(name)) continue;
+        // The CSP header forbids setting a style as an attribute.
+        if (name === "style") old.style.cssText = value;
+        else if (value === null) old.removeAttribute(name);
+        else old.setAttribute(name, value);
+      }
+      old.onclick = next.onclick;
+      old.onfocus = next.onfocus;
+      update(old, [...next.childNodes]);
+    }
+    old = old.nextSibling;
+  }
+  while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
+}
+
+/// Redraws an element, but only if `facts` have changed. An element that has moved gets its focus
+/// back by ID.
 const shown = new Map();
-function show(id, facts, draw) {
+function show(id, facts, draw = () => facts) {
   const key = JSON.stringify(facts);
   if (shown.get(id) === key) return;
   shown.set(id, key);
-  const element = $(id);
-  const open = [...element.querySelectorAll("details[open]")].map((it) => it.id);
-  const focus = element.contains(document.activeElement) ? document.activeElement.id : "";
-  element.replaceChildren(...[draw()].flat().filter(Boolean));
-  for (const it of open) if (it && $(it)) $(it).open = true;
-  if (focus) $(focus)?.focus({ preventScroll: true });
+  const focus = document.activeElement;
+  update($(id), [...make("div", {}, [draw()].flat().filter(Boolean)).childNodes]);
+  if (!focus.isConnected) $(focus.id)?.focus({ preventScroll: true });
 }
 
 /// The first `most` of `items`, with the rest collapsed below them.
@@ -128,9 +155,9 @@ const inQuotes = (reason) => reason && `\u201c${reason}\u201d`;
 const quoted = (word) => /^[\w.:%-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /// Avoids navigator.clipboard, which is available only to pages served over TLS or from localhost.
-function copy(code, button) {
+function copy({ target: button }) {
   const range = document.createRange();
-  range.selectNodeContents(code);
+  range.selectNodeContents(button.previousSibling);
   const selection = getSelection();
   selection.removeAllRanges();
   selection.addRange(range);
@@ -138,14 +165,9 @@ function copy(code, button) {
   setTimeout(() => { button.textContent = "Copy"; }, 1500);
 }
 
+const copyable = (what, command) => [make("code", {}, command), make("button",
+  { className: "copy", type: "button", ariaLabel: `Copy: ${what}`, onclick: copy }, "Copy")];
+
 /// Renders a list of tasks and their commands: [[what, command], ...]
-function commands(list) {
-  const rows = list.filter(Boolean).map(([what, command]) => {
-    const code = make("code", {}, command);
-    const button = make("button", { className: "copy", type: "button", ariaLabel: `Copy: ${what}` },
-                        "Copy");
-    button.onclick = () => copy(code, button);
-    return [make("dt", {}, what), make("dd", {}, code, button)];
-  });
-  return make("dl", { className: "commands" }, ...rows.flat());
-}
+const commands = (list) => make("dl", { className: "commands" }, list.filter(Boolean).flatMap(
+  ([what, command]) => [make("dt", {}, what), make("dd", {}, copyable(what, command))]));

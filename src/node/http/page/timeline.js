@@ -5,6 +5,7 @@ const gapShown = 500;
 const ranges = [["10 min", 10 * minute], ["1 h", hour], ["6 h", 6 * hour], ["1 day", day],
                 ["3 days", 3 * day], ["1 week", 7 * day], ["4 weeks", 28 * day]];
 let range = null;   // Selected by the user. null: all known history, up to 3 days.
+let barNames = [];  // The machines that are named on the services' bars.
 const picked = {};  // For each timeline, the key of the selected tenure or gap.
 
 /// Why a tenure began, by `cause_code`, as a phrase that follows "after". `last` is the machine of
@@ -229,6 +230,15 @@ function ticks(from, to, most) {
   return found;
 }
 
+/// A machine's name for a bar. A narrow bar cuts the beginning that the name shares with similar
+/// names, so that the part that tells them apart stays visible.
+function labelOf(name) {
+  const alike = barNames.filter((it) => it !== name && it.startsWith(name.slice(0, 3)));
+  let shared = 0;
+  while (shared < name.length && alike.every((it) => it[shared] === name[shared])) ++shared;
+  return [make("span", {}, name.slice(0, shared)), name.slice(shared)];
+}
+
 /// The bar for one of the spans `inside` timeline `id`.
 function barOf(id, inside, { now, percent }, span) {
   const look = span.gap ? "gap" : span.isDisabled ? "tenure off"
@@ -236,7 +246,7 @@ function barOf(id, inside, { now, percent }, span) {
   const width = percent(span.to ?? now) - percent(span.from);
   const button = make("button", { id: `span-${span.key}`, type: "button" },
                       span.service && !span.gap && width > 4
-                        && (span.isDisabled ? "disabled" : short(nameOf(span.goose))));
+                        && labelOf(span.isDisabled ? "disabled" : short(nameOf(span.goose))));
   button.className = `span ${look}`;
   button.dataset.key = span.key;
   button.ariaLabel = describe(span).map((it) => it.textContent ?? it).join("");
