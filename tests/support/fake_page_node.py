@@ -12,15 +12,17 @@ EVERY = 1  # Seconds between state events, as on a real node.
 class FakePageNode:
     """Serves the HTML in `page` with the response headers in `headers`.
 
-    `status`, `history`, `members`, `names` and `jobs` are the bodies of the endpoints with those
-    names. Set `prefix` to imitate a reverse proxy that serves the node under that path, and
-    `wants_login` to make that proxy redirect every request to its login page.
+    `status`, `history`, `members`, `names`, `jobs` and `findings` are the bodies of the endpoints
+    with those names, or an HTTP status to respond with. Set `prefix` to imitate a reverse proxy
+    that serves the node under that path, and `wants_login` to make that proxy redirect every
+    request to its login page.
     """
 
     def __init__(self, page, headers, port=0):
         self.page, self.headers = page, headers
         self.status, self.history, self.members = {}, {"tenures": []}, None
         self.names, self.jobs = {"names": []}, {"jobs": []}
+        self.findings = {"findings": [], "omitted": 0, "age_ms": 0}
         self.asked = []     # The paths of all requests.
         self.readers = []   # One queue for each subscriber to /events.
         self.has_room = True  # If false, /events rejects new subscribers.
@@ -56,13 +58,15 @@ class FakePageNode:
         is_inside = f"{path}/".startswith(f"{self.prefix}/")
         path = path.removeprefix(self.prefix) or "/" if is_inside else ""
         bodies = {"/status": self.status, "/history": self.history, "/members": self.members,
-                  "/names": self.names, "/jobs": self.jobs}
+                  "/names": self.names, "/jobs": self.jobs, "/findings": self.findings}
         if "?names" not in request.path:
             bodies["/history"] = {key: it for key, it in self.history.items() if key != "names"}
         if path == "/":
             self.send(request, 200, self.page.encode(), self.headers)
         elif path == "/events" and self.has_room:
             self.stream(request)
+        elif isinstance(bodies.get(path), int):
+            self.send(request, bodies[path], b"", {})
         elif bodies.get(path) is not None:
             self.send(request, 200, json.dumps(bodies[path]).encode(), {})
         else:

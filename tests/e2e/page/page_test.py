@@ -241,6 +241,15 @@ class Page(PageTest):
         harness.until(f"`{command}` succeeds", lambda: harness.call(*words[1:])[0] == 0)
         self.until_shown(f"{other.address} is the goose")
 
+    def test_does_not_offer_a_witness_as_the_next_goose(self):
+        node = self.fake_node()
+        node.say(members=node.status["members"] + [
+            {"id": "0" * 16, "address": "w:1", "voter": True, "connected": True, "witness": True}])
+        self.look_at(node)
+        self.until_shown("w:1 witness (votes only)")
+        self.run_in_page("document.querySelector('.name[title=\"w:1\"]').click()")
+        self.until_shown("Remove permanently", without=["Make this machine the goose"])
+
     def test_allows_keyboard_and_screen_reader_use_of_the_timeline(self):
         node = self.fake_node()
         last = node.history["tenures"][0]

@@ -28,12 +28,17 @@ def disabled(name, stopped=True, **changes):
             } | changes
 
 
+def finding(code, what, **more):
+    return {"code": code, "nodes": ["a:1"], "what": what, "on": []} | more
+
+
 class ServicesTest(PageTest):
-    def show(self, *services, past=(), periods=()):
+    def show(self, *services, past=(), periods=(), findings=()):
         """Opens the web UI on node b, in a cluster whose goose is node a."""
         node = self.fake_node(**B, goose=A, voters=3, voters_connected=3, tolerates=1, members=[
             it | {"voter": True, "connected": True} for it in (A, B, C)])
         node.names = {"names": services}
+        node.findings |= {"findings": findings}
         node.history = node.history | {"names": past, "disabled": periods,
                                        "now": "2026-01-01T04:00:00.000Z"}
         self.look_at(node)
@@ -41,7 +46,8 @@ class ServicesTest(PageTest):
 
     def until_look(self, look, *parts, without=()):
         self.until_shown(*parts, without=without)
-        self.assertEqual(self.run_in_page("document.body.dataset.look"), look)
+        harness.until(f"the headline looks {look!r}", show=self.browser.text,
+                      check=lambda: self.run_in_page("document.body.dataset.look") == look)
 
     def count(self, selector):
         return self.run_in_page(f"document.querySelectorAll('{selector}').length")
@@ -58,17 +64,13 @@ class Services(ServicesTest):
 
     def test_show_faults_as_warnings_or_errors(self):
         bad = "<img src=x>"
-        nowhere = {"goose": None, "state": None, "waiting": []}
+        nowhere = {"goose": None, "state": None, "since_ms": None, "waiting": []}
         for changes, look, *parts in (
-            ({"state": "failing", "why": bad}, "bad", f"web is failing on a: {bad}."),
-            (nowhere, "bad", "web is down: waiting for a machine to take over."),
-            (nowhere | {"cause": bad}, "bad", f"web is down: {bad}."),
-            ({"state": "starting", "state_ms": 9000}, "warn", "web is starting on a."),
-            ({"differs": True}, "warn", "but 1 is at risk", "web is configured inconsistently"),
-            ({"machines": [B | {"state": "failed", "why": bad}]}, "warn",
-             f"web has a failed runner on b: {bad}.", "spares: c runner failed: b"),
-            ({"machines": [B | {"state": "aside", "why": bad}, C | {"state": "stopped"}]}, "warn",
-             "web has no spare", f"not a spare: b ({bad}) runner stopped: c"),
+            ({"state": "failing", "why": bad}, "bad", "web is failing", f"on a for 2 h {bad}"),
+            (nowhere, "bad", "web is down"),
+            ({"state": None, "free_in_ms": 5400}, "bad", "web is down"),
+            (nowhere | {"cause": bad}, "bad", "web is down", bad),
+            ({"state": "starting", "state_ms": 9000}, "warn", "web is starting"),
         ):
             with self.subTest(changes):
                 self.show(service("mail"), service("web", **changes))
@@ -76,52 +78,22 @@ class Services(ServicesTest):
                 self.assertIn("c8322b", self.run_in_page("$('icon').href"))
                 self.assertEqual(self.run_in_page("document.images.length"), 0)
 
-    def test_say_what_a_takeover_is_waiting_for(self):
-        delay = {"goose": None, "delay_ms": 10000}
-        for changes, words in (
-            (delay, "waiting for the takeover delay to end (6 s left)."),
-            (delay | {"stopping": A},
-             "a has not confirmed that the service has stopped; "
-             "waiting for the takeover delay to end (6 s left)."),
-            ({"delay_ms": 10000},
-             "a is not responding; waiting for the takeover delay to end (6 s left)."),
-            ({"why": "the program ended during its turn"},
-             "on a, the program ended during its turn; "
-             "waiting for its lease to expire (6 s left)."),
-            ({}, "a is not responding; waiting for its lease to expire (6 s left)."),
-            ({"goose": None}, "waiting for any previous lease to expire (6 s left)."),
-        ):
-            with self.subTest(changes):
-                self.show(service("stack", state=None, free_in_ms=5400, **changes))
-                self.until_look("bad", f"stack is down: {words}")
-
-    def test_share_a_line_if_they_have_the_same_problem(self):
-        self.show(*(service(it, state="failing", waiting=[]) for it in ("db", "web")))
-        self.until_shown("No services are running", "db and web are failing on a.",
-                         "db and web have no spare")
-
     def test_harmless_states_are_shown_as_healthy(self):
         for changes, *parts in (
             ({"state": None, "state_ms": None}, "web is on a", "state unknown"),
             ({"state": "later", "machines": [B | {"state": "later"}]}, "unknown spares: b and c"),
             ({"machines": [B | {"state": "stopped"}]}, "spares: c runner stopped: b"),
-            ({"state": "starting", "state_ms": 0}, "web is starting"),
+            ({"waiting": []}, "web is running on a", "spares: none"),
         ):
             with self.subTest(changes):
                 self.show(service("web", **changes))
                 self.until_look("good", *parts)
-        node = self.show(service("web", waiting=[]))
-        self.until_shown("web has no spare")
-        node.say(voters=1, voters_connected=1, members=node.status["members"][:1])
-        self.until_look("good", "web is running on a", without=["no spare"])
 
     def test_machine_that_cannot_take_over_is_not_shown_as_a_spare(self):
         node = self.show(service("web"))
         self.until_shown("spares: b and c")
         a, b, c = node.status["members"]
         node.say(members=[a, b, c | {"connected": False}], voters_connected=2, tolerates=0)
-        self.until_look("warn", "would lose its quorum", "spares: none unreachable: c")
-        node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
         self.until_shown("spares: b unreachable: c")
 
     def test_show_the_reason_of_each_machine_that_stands_aside(self):
@@ -165,6 +137,22 @@ class Services(ServicesTest):
         self.until_shown("Services cannot run without a goose", "web last seen on a",
                          without=["running on"])
 
+    def test_that_nothing_asks_for_keep_a_dim_row_and_their_history_for_a_day(self):
+        turn = {"goose": C, "token": 6, "from": "2025-12-01T00:00:00.000Z", "cause_code": "free"}
+        past = [{"name": "mail", "tenures": [turn | {"until": at("30:00")}]},
+                {"name": "ancient", "tenures": [turn | {"until": "2025-12-31T03:00:00.000Z"}]}]
+        for others, look, headline in ([service("web")], "good", "web is running"), ([], "", ""):
+            self.show(*others, past=past)
+            self.until_look(look, headline, "mail last seen on c until", "no machine asks for it",
+                            "mail started on c.", without=["ancient", "down"])
+
+    def test_that_went_down_with_the_goose_keep_their_row_although_their_turn_has_no_end(self):
+        turn = {"goose": C, "token": 6, "from": "2025-12-01T00:00:00.000Z", "cause_code": "free"}
+        node = self.show(past=[{"name": "mail", "tenures": [turn]}])
+        node.history["tenures"] = [node.history["tenures"][0] | {"from": at("30:00")}, turn]
+        self.look_at(node)
+        self.until_shown("mail last seen on c until")
+
     def test_history_shows_failovers_and_outages(self):
         first = {"goose": C, "token": 6, "from": at("00:00"), "cause": "", "cause_code": "free"}
         last = {"goose": A, "token": 7, "from": at("10:00"), "gap_ms": 2500,
@@ -204,10 +192,58 @@ class Services(ServicesTest):
         self.assertEqual(too_wide, [])
 
 
+class Findings(ServicesTest):
+    STARTING = finding("name_down", "a:1 is the active machine for web, but it is still starting")
+
+    def test_are_shown_as_text_with_their_remedies(self):
+        bad = "<img src=x> `ping b:1`"
+        node = self.show(service("web"), findings=[
+            finding("from_the_future", bad, on=["b", "c"], command=bad), finding("busy", "slow")])
+        self.until_look("warn", "2 problems need attention", f"{bad}. On b and c, run {bad}")
+        self.assertEqual(self.count("img"), 0)
+        node.findings |= {"omitted": 3}
+        self.until_look("warn", "5 problems need attention", "3 more did not fit")
+
+    def test_page_is_never_green_without_a_complete_answer(self):
+        for services, look in ([], ""), ([service("web")], "good"):
+            node = self.show(*services)
+            well = node.findings
+            for answer, words in (
+                (503, "Cannot check for problems"), (404, "Cannot check everything"),
+                (well | {"findings": [finding("unchecked", "c is old")]}, "everything c is old"),
+            ):
+                node.findings = answer
+                self.until_look("warn", words)
+            node.findings = well
+            self.until_look(look, "a is the goose", without=["Cannot check"])
+
+    def test_of_a_start_or_handover_are_held_back(self):
+        for changes in ({"state": "starting", "since_ms": 0}, {"since_ms": 0}):
+            with self.subTest(changes):
+                self.show(service("web", state_ms=0, **changes), findings=[self.STARTING])
+                self.until_shown("web is ")
+                # A busy machine might take so long that the warning is due.
+                self.assertTrue(self.run_in_page("""performance.now() > 5000
+                    || (document.body.dataset.look === 'good' && !$('findings').innerText)"""))
+
+    def test_of_a_restart_or_of_another_service_are_not_held_back(self):
+        for services in ([service("web", state="starting", state_ms=0)],
+                         [service("web", state_ms=0)],
+                         [service("web"), service("mail", since_ms=0, state_ms=0)]):
+            with self.subTest(services):
+                self.show(*services, findings=[self.STARTING])
+                self.until_look("warn", self.STARTING["what"])
+
+    def test_of_a_start_are_shown_after_5_s(self):
+        self.show(service("web", state="starting", since_ms=0, state_ms=0),
+                  findings=[self.STARTING])
+        self.until_look("warn", "web is starting", self.STARTING["what"])
+
+
 class Disabled(ServicesTest):
     FIRST = {"goose": C, "token": 6, "from": at("00:00"), "until": at("30:01"), "cause": "",
              "cause_code": "free"}
-    RED = "#services :is(.gap, .bad, .warn), #findings :is(.bad, .warn), #changes .bad"
+    RED = "#services :is(.gap, .bad, .warn), #findings li, #changes .bad"
 
     def test_disabled_service_is_not_flagged_once_it_has_stopped(self):
         self.show(service("web"), service("mail"),
@@ -229,10 +265,9 @@ class Disabled(ServicesTest):
         held = {"goose": A, "token": 7, "cause": None}
         for changes, look, words in (
             (held | {"state": "stopping"}, "warn", "still stopping on a"),
-            (held | {"free_in_ms": 900}, "warn", "might still be running on a: a is not"),
-            ({"stopping": A, "cause": "fix it"}, "bad", "might still be running on a: fix it."),
-            ({}, "warn",
-             "might still be running: waiting for confirmation that the service has stopped"),
+            (held | {"free_in_ms": 900}, "warn", "might still be running on a"),
+            ({"stopping": A, "cause": "fix it"}, "bad", "might still be running on a"),
+            ({}, "warn", "might still be running"),
         ):
             with self.subTest(changes):
                 self.show(service("web"), disabled("db", stopped=False, **changes))

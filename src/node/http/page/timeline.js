@@ -114,13 +114,13 @@ function pastOf(service) {
   const spans = [];
   const add = (key, span) => spans.push({ ...span, service: name, key: `${name}-${key}` });
   const periods = disabledPeriods(service);
-  const isOver = ["down", "doubted", "disabled", "unconfirmed"].includes(phase);
+  const isOver = ["down", "doubted", "gone", "disabled", "unconfirmed"].includes(phase);
   let next = null;  // The start of the gap that follows this tenure.
   for (const [i, { outages = [], ...it }] of tenures.entries()) {
     // If the end was not observed, assume that it coincided with the loss of the last goose, or
     // with the arrival of the last service list.
     const unseen = service.disabled ? timeOf(service.disabled.since)
-      : phase === "down" || !services ? timeOf(state.since) : listing.came;
+      : phase === "down" || !services ? timeOf(state.since) : service.ended ?? listing.came;
     const to = i === 0 && !isOver ? null
       : it.until ? timeOf(it.until) : next ?? Math.max(it.from, unseen || 0);
     if (i === 0 && (phase === "down" || (isOver && service.disabled))) {
