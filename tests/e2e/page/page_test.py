@@ -302,6 +302,16 @@ class Page(PageTest):
         node.say(**causes)
         self.until_shown("ago) after the cluster was recovered.", without=["reports:"])
 
+    def test_shows_a_tenure_that_the_node_fetches_after_it_has_connected(self):
+        node = self.fake_node()
+        self.look_at(node)
+        self.until_shown("became the goose")
+        last = node.history["tenures"][0]
+        before = last | {"token": last["token"] - 1, "goose": {"id": "0" * 16, "address": "old:1"}}
+        node.history = node.history | {"tenures": [last, before]}
+        node.say(voters_connected=2)
+        self.until_shown("old:1 became the goose")
+
     def test_fits_the_screen_with_two_hundred_nodes(self):
         node = self.fake_node()
         first = node.status["members"][0]

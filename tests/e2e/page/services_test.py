@@ -168,6 +168,19 @@ class Services(ServicesTest):
                          "web was failing on a for 42 s")
         self.assertEqual(self.run_in_page("document.querySelectorAll('#lanes .gap').length"), 3)
 
+    def test_timeline_explains_a_cordon_a_lost_quorum_and_a_slow_stop(self):
+        slow = {"from": at("09:00"), "why": "it was slow to stop", "slow_stop": True}
+        first = {"goose": C, "token": 5, "from": at("00:00"), "outages": [slow]}
+        second = {"goose": B, "token": 6, "from": at("10:00"), "cause": "c:1 was cordoned",
+                  "cause_code": "cordoned"}
+        last = {"goose": A, "token": 7, "from": at("20:00"), "gap_ms": 26000, "quorum_lost": True,
+                "cause": "b:1 is silent; the cluster had lost its quorum", "cause_code": "silent"}
+        self.show(service("web"), past=[{"name": "web", "tenures": [last, second, first]}])
+        self.until_shown("web moved to b after c was cordoned.", "web was down for 26 s")
+        self.assertIn("lost its quorum", self.run_in_page("$('lanes-picked').innerText"))
+        self.run_in_page("document.querySelector('#lanes .gap').click()")
+        self.until_shown("web was stopping on c for 1 min")
+
     def test_fit_the_screen_width_and_show_a_failing_one_among_256(self):
         names = [f"{i}-".ljust(64, "x") for i in range(255)]
         self.show(*map(service, names), service("web", state="failing"))

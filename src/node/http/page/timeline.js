@@ -22,6 +22,7 @@ const reasons = new Map(Object.entries({
   command_failed: (last) => `a command, hook or virtual IP failed on ${last}`,
   lease_ran_low: (last) => `${last} failed to renew its lease in time`,
   silent: (last) => `${last} stopped responding`,
+  cordoned: (last) => `${last} was cordoned`,
   moved: (last) => `an operator requested a handover from ${last}`,
 }));
 /// Like `reasons`, for codes that involve no previous machine. Empty: no reason is shown.
@@ -127,9 +128,9 @@ function pastOf(service) {
       const gap = { from: to, to: null, gap: true, cause: service.cause };
       for (const [n, part] of downtimeIn(gap, periods).entries()) add(`now${n}`, part);
     }
-    for (const { from, until, why } of [...outages].reverse()) {
+    for (const { from, until, why, slow_stop } of [...outages].reverse()) {
       add(`o${from}`, { from: timeOf(from), to: until ? timeOf(until) : to, gap: true,
-                        goose: it.goose, cause: why });
+                        goose: it.goose, cause: why, slow_stop });
     }
     const before = tenures[i + 1];
     next = it.from - (it.gap_ms ?? 0);
@@ -140,8 +141,8 @@ function pastOf(service) {
       if (period) period.to = Math.min(period.to ?? Infinity, it.from);
       else if (it.gap_ms) periods.push({ from: next, to: it.from });
     }
-    const { reason, cause } = it;
-    const gaps = downtimeIn({ from: next, to: it.from, gap: true, reason, cause,
+    const { reason, cause, quorum_lost } = it;
+    const gaps = downtimeIn({ from: next, to: it.from, gap: true, reason, cause, quorum_lost,
                               isGuess: it.about?.includes("gap_ms") }, periods);
     const last = gaps.find((gap) => gap.to === it.from);
     add(`t${it.token}`, { ...it, to, gap_ms: last && last.to - last.from,
@@ -159,11 +160,13 @@ function describe(span) {
     : `${dayOf(from) === dayOf(to) ? clock.format(from) : when(from)} to ${when(to)}`;
   const machine = span.goose && short(nameOf(span.goose));
   const status = !service ? "the goose" : span.isDisabled ? "disabled"
-    : !machine ? "down" : `${gap ? "failing " : ""}on ${machine}`;
+    : !machine ? "down" : `${span.slow_stop ? "stopping " : gap ? "failing " : ""}on ${machine}`;
   const subject = service ?? machine;
   const look = { className: gap ? "bad" : "" };
-  // The node's message adds details that have no field of their own, such as who voted.
-  const details = !service && span.reason && short(` Details: ${span.cause}.`);
+  // The node's message adds details that have no field of their own, such as who voted, or that
+  // the quorum was lost.
+  const details = (!service || span.quorum_lost) && span.reason
+    && short(` Details: ${span.cause}.`);
   return [make("b", subject ? {} : look, subject ?? "No goose"),
           make("span", look, subject && ` ${to === null ? "has been" : "was"} ${status}`),
           span.isGuess ? " for up to " : " for ", length, ` (${times})${explained(span)}`,
