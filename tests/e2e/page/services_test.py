@@ -239,6 +239,16 @@ class Findings(ServicesTest):
                 self.assertTrue(self.run_in_page("""performance.now() > 5000
                     || (document.body.dataset.look === 'good' && !$('findings').innerText)"""))
 
+    def test_of_the_previous_goose_bridge_a_handover_but_not_a_failover(self):
+        for code, look in ("handover", "good"), ("promise_ran_out", "warn"):
+            self.show(service("web"))
+            self.until_look("good", "web is running")
+            # The script ends before the page can get a response from the new goose.
+            self.assertEqual(look, self.run_in_page(f"""
+                listing.came = checkup.came = Date.now();
+                accept({{ ...state, token: state.token + 1, cause_code: "{code}" }});
+                document.body.dataset.look"""))
+
     def test_of_a_restart_or_of_another_service_are_not_held_back(self):
         for services in ([service("web", state="starting", state_ms=0)],
                          [service("web", state_ms=0)],

@@ -47,7 +47,7 @@ class Nodes(VerdictTest):
         self.until_both_find(duck)
         harness.until("`cordon` succeeds", lambda: goose.command("cordon", duck.address)[0] == 0)
         self.until_both_find(duck, "no_successor")
-        self.until_shown(f"{witness.address} witness (votes only)", without=["survives"])
+        self.until_shown("1 problem needs attention", without=["survives"])
         harness.until("`uncordon` succeeds",
                       lambda: goose.command("uncordon", duck.address)[0] == 0)
         self.until_both_find(duck)
