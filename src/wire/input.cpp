@@ -138,6 +138,16 @@ bool is_utf8(std::string_view text) {
   return true;
 }
 
+std::string truncated(std::string_view text, std::size_t bytes_max) {
+  std::size_t end = 0;
+  while (end < text.size()) {
+    const std::size_t next = end + std::max<std::size_t>(utf8_sequence_length(text.substr(end)), 1);
+    if (next > bytes_max) break;
+    end = next;
+  }
+  return std::string{text.substr(0, end)};
+}
+
 std::string normalize(std::string_view value) {
   const std::string typed = as_typed(value);
   std::string_view text = without_blanks(typed);

@@ -27,6 +27,8 @@ enum class Encoding : std::uint8_t {
 /// The length of the UTF-8 sequence at the start of `text`. 0: it is invalid (RFC 3629, section 4).
 [[nodiscard]] std::size_t utf8_sequence_length(std::string_view text);
 [[nodiscard]] bool is_utf8(std::string_view text);
+/// The longest start of `text` that has at most `bytes_max` bytes and splits no UTF-8 sequence.
+[[nodiscard]] std::string truncated(std::string_view text, std::size_t bytes_max);
 
 /// Cleans up a typed or pasted value. Removes surrounding whitespace and quotes, and invisible
 /// characters. Replaces typographic quotes, dashes and spaces with their ASCII equivalents.
