@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "datadir/version.hpp"
+#include "wire/input.hpp"
 #include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::runner {
@@ -99,7 +100,7 @@ void LibraryChannel::on_request(const names::RunnerRequest& request) {
 std::string LibraryChannel::why_no_turn() const {
   constexpr std::size_t bytes_max = 512;
   if (const std::string trouble = lease_source_.trouble(); !trouble.empty())
-    return trouble.substr(0, bytes_max);
+    return wire::truncated(trouble, bytes_max);
   const std::string holder = lease_source_.holder();
   return holder.empty() ? lease_source_.waiting_text() : name_ + " is on " + holder;
 }

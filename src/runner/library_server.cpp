@@ -13,6 +13,7 @@
 #include "datadir/version.hpp"
 #include "os/apps_group.hpp"
 #include "wire/duration.hpp"
+#include "wire/input.hpp"
 #include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::runner {
@@ -135,7 +136,7 @@ void LibraryServer::respond(Client& client, const names::RunnerRequest& request)
   elector_.set_granted_until(granter_.open_until());
   if (request.is == names::ClaimState::waits) last_refusal_.clear();
   response.goose = lease_source_.holder();
-  if (!response.token) response.why = listener_.describe().substr(0, why_bytes_max);
+  if (!response.token) response.why = wire::truncated(listener_.describe(), why_bytes_max);
   client.connection->send(wire::encode_line(response));
   update_at(net::Loop::now());
 }
