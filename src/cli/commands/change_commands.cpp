@@ -24,6 +24,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// Some daemons close their ports at SIGTERM and then take long to exit, so a slow stop can be an
+/// outage.
+constexpr const char* slow_stop_advice =
+    " To limit how long a stop can take, set DUCK_STOP_TIMEOUT.";
+
 /// The error for a change that might still be in progress when this command exits. `text` describes
 /// the current state.
 CommandError unfinished(const ParsedCommand& call, const TargetNode& node,
@@ -52,10 +57,11 @@ CommandError why_no_answer(const ParsedCommand& call, TargetNode node, CommandEr
     return unfinished(call, node, node.address + " has not answered the request yet.");
   }
   return unfinished(call, node,
-                    name ? name->text + " is on " + address_or_id(*goose) +
-                               " and must stop there before it can move."
-                         : "The goose, " + address_or_id(*goose) +
-                               ", must stop its workload before it can hand over.");
+                    (name ? name->text + " is on " + address_or_id(*goose) +
+                                " and must stop there before it can move."
+                          : "The goose, " + address_or_id(*goose) +
+                                ", must stop its workload before it can hand over.") +
+                        slow_stop_advice);
 }
 
 /// Requests a change as an operator, and prints the result with print_change_result().
@@ -169,7 +175,10 @@ Expected<int> print_change_result(const ParsedCommand& call, const TargetNode& n
   }
   const auto done = wire::parse_change_response(response->body);
   const std::string detail = done ? done->detail : std::string{"done"};
-  if (response->status == http_accepted) return std::unexpected(unfinished(call, node, detail));
+  if (response->status == http_accepted) {
+    const bool is_handover = call.command.name == "handover";
+    return std::unexpected(unfinished(call, node, detail + (is_handover ? slow_stop_advice : "")));
+  }
   if (json || quiet) return exit_code::success;
   print_line(Colorizer{false}(Style::plain, detail));
   if (!consequence.empty()) print_line(consequence);

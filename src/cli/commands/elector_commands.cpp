@@ -212,7 +212,9 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
       store.swap(*swap);
     }
   }
-  return refuse(exit_code::try_again, "the handover did not finish within {}{}",
+  return refuse(exit_code::try_again,
+                "the handover did not finish within {}{}; to limit how long a stop can take, set "
+                "DUCK_STOP_TIMEOUT",
                 wire::to_text(timeout), now ? ": " + record_text(name, *now) : "");
 }
 

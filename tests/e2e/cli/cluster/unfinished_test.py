@@ -203,6 +203,7 @@ class Unfinished(unittest.TestCase):
     def test_timed_out_handover_reports_which_machine_must_still_stop_the_workload(self):
         err = self.change("handover", "--name", "db")
         self.assertIn("db is on localhost:1 and must stop there before it can move", err)
+        self.assertIn("set DUCK_STOP_TIMEOUT", err)
         self.assertIn(f"`duckduckgoose status --name db --node {self.node.address}`", err)
         self.assertIn("The goose, localhost:1, must stop its workload", self.change("handover"))
 
