@@ -11,14 +11,19 @@
 
 namespace duckduckgoose::wire {
 
-BOOST_DESCRIBE_STRUCT(Outage, (), (from, until, why))
+BOOST_DESCRIBE_STRUCT(Outage, (), (from, until, why, slow_stop))
 BOOST_DESCRIBE_STRUCT(PastTenure, (),
                       (goose, term, token, from, until, lasted_ms, gap_ms, cause, cause_code,
-                       because, about, outages))
+                       because, about, outages, quorum_lost))
 BOOST_DESCRIBE_STRUCT(ServiceHistory, (), (name, tenures))
 BOOST_DESCRIBE_STRUCT(DisabledPeriod, (), (name, from, until, because))
 BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names, disabled, lapses))
+BOOST_DESCRIBE_STRUCT(MissedTurnsRequest, (), (after, through, ended, open))
 
+template <>
+inline constexpr bool json::omit_if_default<&Outage::slow_stop> = true;
+template <>
+inline constexpr bool json::omit_if_default<&PastTenure::quorum_lost> = true;
 template <>
 inline constexpr bool json::omit_if_default<&PastTenure::outages> = true;
 template <>
@@ -35,6 +40,25 @@ void PastTenure::mark_estimate(std::string_view key, bool is_estimate) {
   std::erase(marks, key);
   if (is_estimate) marks.emplace_back(key);
   about = marks.empty() ? std::nullopt : std::optional{std::move(marks)};
+}
+
+void PastTenure::set_quorum_lost(bool was_lost) {
+  constexpr std::string_view clause = "; the cluster had lost its quorum";
+  if (cause.ends_with(clause)) cause.resize(cause.size() - clause.size());
+  if (was_lost) cause += clause;
+  quorum_lost = was_lost;
+}
+
+bool PastTenure::knows_gap_better_than(const PastTenure& other) const {
+  // Two nodes that both saw the gap differ by about one heartbeat interval.
+  constexpr std::uint64_t tolerance_ms = 2000;
+  if (!gap_ms || is_estimate("gap_ms")) return false;
+  return !other.gap_ms || other.is_estimate("gap_ms") || *other.gap_ms > *gap_ms + tolerance_ms;
+}
+
+std::optional<WallTime> PastTenure::outages_changed_at() const {
+  if (outages.empty()) return std::nullopt;
+  return outages.back().until.value_or(outages.back().from);
 }
 
 History to_local_clock(History history, WallTime now) {
@@ -67,6 +91,12 @@ std::string to_json(const History& history) { return json::stringify(history); }
 
 std::expected<History, WireError> parse_history(std::string_view json) {
   return json::parse_as<History>(json, response_bytes_max);
+}
+
+std::string to_json(const MissedTurnsRequest& request) { return json::stringify(request); }
+
+std::expected<MissedTurnsRequest, WireError> parse_missed_turns_request(std::string_view json) {
+  return json::parse_as<MissedTurnsRequest>(json, body_bytes_max);
 }
 
 }  // namespace duckduckgoose::wire

@@ -21,12 +21,13 @@ struct GooseIdentity {
   bool operator==(const GooseIdentity&) const = default;
 };
 
-/// A period during which a service was failing on the machine that held it.
+/// A period during which a service was failing, or was slow to stop, on the machine that held it.
 struct Outage {
   WallTime from{};
   /// When the service recovered. None: the outage is ongoing, or lasted until the tenure ended.
   std::optional<WallTime> until{};
-  std::string why{};  ///< The first reason that the runner reported, as a clause.
+  std::string why{};       ///< The first reason that the runner reported, as a clause.
+  bool slow_stop = false;  ///< The service was not failing, but stopping.
   bool operator==(const Outage&) const = default;
 };
 
@@ -50,10 +51,19 @@ struct PastTenure {
   std::optional<std::vector<std::string>> about{};
   /// A service's most recent outages in this tenure, oldest first. Empty for a goose.
   std::vector<Outage> outages{};
+  /// True if the cluster had no quorum during the gap before this tenure. See set_quorum_lost().
+  bool quorum_lost = false;
   bool operator==(const PastTenure&) const = default;
 
   [[nodiscard]] bool is_estimate(std::string_view key) const;
   void mark_estimate(std::string_view key, bool is_estimate = true);
+  /// Sets `quorum_lost`, and adds the clause that says so to `cause` or removes it.
+  void set_quorum_lost(bool was_lost);
+  /// True if this copy's node measured the gap, and the node of `other` was down or partitioned
+  /// for part of it. That node cannot tell whether the cluster had a quorum.
+  [[nodiscard]] bool knows_gap_better_than(const PastTenure& other) const;
+  /// When an outage last began or ended. None: there is no outage.
+  [[nodiscard]] std::optional<WallTime> outages_changed_at() const;
 };
 
 /// The history of one service ("name", see `run --name`): the machines that have run it. In these
@@ -108,5 +118,19 @@ struct History {
 
 [[nodiscard]] std::string to_json(const History& history);
 [[nodiscard]] std::expected<History, WireError> parse_history(std::string_view json);
+
+/// The body of the call in which a voter asks another for the services' turns that it has missed.
+/// It covers a range of names. A token identifies a turn, because no two services share one.
+struct MissedTurnsRequest {
+  std::string after{};  ///< The range begins after this name.
+  /// The last name in the range. None: the range has no end.
+  std::optional<std::string> through{};
+  std::vector<Token> ended{};  ///< The turns of which the caller knows the start and the end.
+  std::vector<Token> open{};   ///< The turns of which the caller knows only the start.
+  bool operator==(const MissedTurnsRequest&) const = default;
+};
+[[nodiscard]] std::string to_json(const MissedTurnsRequest& request);
+[[nodiscard]] std::expected<MissedTurnsRequest, WireError> parse_missed_turns_request(
+    std::string_view json);
 
 }  // namespace duckduckgoose::wire

@@ -47,6 +47,15 @@ std::string gap_text(const wire::PastTenure& tenure) {
          wire::format_duration(milliseconds{*tenure.gap_ms});
 }
 
+/// The gap omits the time that the `previous` machine took to stop. Empty: it stopped quickly.
+std::string slow_stop_text(const wire::PastTenure& previous) {
+  if (previous.outages.empty() || !previous.outages.back().slow_stop) return {};
+  const wire::Outage& stop = previous.outages.back();
+  if (!previous.until || stop.until.value_or(*previous.until) + 1s < *previous.until) return {};
+  return "; it was slow to stop on " + address_or_id(previous.goose) + " (" +
+         wire::format_duration(std::max(*previous.until - stop.from, 0ms)) + ")";
+}
+
 /// Uses an operator certificate if this user can read the secret. Without one, the response omits
 /// the reasons that operators gave.
 Expected<wire::History> ask_history(const Values& values, const std::string& address,
@@ -173,9 +182,11 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
   std::vector<std::string> titles{is_service ? "MACHINE" : "GOOSE", "TOKEN", "FROM", "FOR", "GAP"};
   if (columns >= columns_beside) titles.emplace_back("BECAUSE");
   Table table{titles};
-  for (const wire::PastTenure& it : tenures) {
+  for (std::size_t i = 0; i < tenures.size(); ++i) {
+    const wire::PastTenure& it = tenures[i];
     const bool is_present = now && !it.until;
-    const std::string why = it.cause + (it.because ? ": " + *it.because : "");
+    std::string why = it.cause + (it.because ? ": " + *it.because : "");
+    if (i + 1 < tenures.size()) why += slow_stop_text(tenures[i + 1]);
     table.add({{.text = address_or_id(it.goose), .style = is_present ? Style::green : Style::plain},
                {.text = std::to_string(it.token.value)},
                {.text = from_text(it)},

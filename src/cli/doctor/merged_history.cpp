@@ -65,6 +65,15 @@ std::optional<Value> gap_in(const Views& views) {
   return best;
 }
 
+/// A node that was down or partitioned might have taken its own absence for the loss of quorum.
+bool was_quorum_lost(const Views& views) {
+  return std::ranges::any_of(views, [&views](const View& it) {
+    return it.tenure.quorum_lost && std::ranges::none_of(views, [&it](const View& other) {
+             return other.tenure.knows_gap_better_than(it.tenure);
+           });
+  });
+}
+
 /// Sorts the views by how well they know when and why the tenure began: first the goose itself,
 /// then the nodes that saw the tenure begin.
 void sort_by_knowledge(Views& views) {
@@ -82,6 +91,7 @@ wire::PastTenure merged_tenure(Views views) {
     if (!tenure.goose.address) tenure.goose.address = it.tenure.goose.address;
     if (!tenure.because) tenure.because = it.tenure.because;
   }
+  tenure.set_quorum_lost(was_quorum_lost(views));
   const bool is_late = tenure.is_estimate("from");
   tenure.about.reset();
   tenure.mark_estimate("from", is_late);
@@ -129,12 +139,14 @@ NodeHistory merge_turns(const std::vector<NodeHistory>& seen) {
       if (is_new) continue;
       wire::PastTenure& turn = at->second;
       const auto until = std::max(turn.until, it.until);  // none compares less than any time
+      auto outages = (it.outages_changed_at() > turn.outages_changed_at() ? it : turn).outages;
       const bool knows_begin = turn.is_estimate("from") && !it.is_estimate("from");
       if (knows_begin ||
           (turn.is_estimate("from") == it.is_estimate("from") && it.from < turn.from)) {
         turn = it;
       }
       turn.until = until;
+      turn.outages = std::move(outages);
     }
   }
   NodeHistory whole;

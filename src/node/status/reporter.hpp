@@ -45,7 +45,9 @@ class Reporter {
   [[nodiscard]] Cause cause_known_here(const Leadership& next) const;
   [[nodiscard]] bool helped_elect(const Leadership& goose) const;
   void record_new_tenure(const Leadership& leadership);
-  void learn_cause(const wire::PastTenure& tenure);
+  void track_quorum();
+  [[nodiscard]] bool was_quorum_lost(const Leadership& goose) const;
+  void learn_cause(const wire::PastTenure& theirs);
   void run_change_hook();
 
   const StatusInputs& inputs_;
@@ -56,6 +58,9 @@ class Reporter {
   HistorySync& history_;
   std::function<void()> on_cause_;
   EventLog log_{inputs_};
+  /// Since when this node has been without both a goose and a quorum. None: it has one of them.
+  std::optional<Instant> no_quorum_since_;
+  Duration no_quorum_for_{0};  ///< The sum of such periods that have ended since the last goose.
   bool hook_knows_no_goose_ = false;  ///< The on-change hook was last told that there is no goose.
 };
 

@@ -150,6 +150,30 @@ TEST(Merged, ignores_an_end_of_tenure_seen_only_by_a_partitioned_node) {
       << "expected the end that n3 saw to be used, because there is no current goose";
 }
 
+TEST(Merged, believes_a_loss_of_quorum_unless_another_node_saw_more_of_the_gap) {
+  auto by_goose = tenure(n1, 1, midnight);
+  by_goose.gap_ms = 26'000;
+  auto by_elector = by_goose;
+  by_elector.set_quorum_lost(true);
+  const auto merged = [&] {
+    return merge_tenures({seen_by(n1, {by_goose}), seen_by(n2, {by_elector})}, {}).at(0);
+  };
+  EXPECT_EQ(merged().cause, "it had to be; the cluster had lost its quorum");
+  by_goose.gap_ms = 1000;
+  EXPECT_FALSE(merged().quorum_lost);
+}
+
+TEST(HistoryText, shows_a_slow_stop_even_if_one_node_has_a_stale_copy_of_the_turn) {
+  const auto stale = tenure(n1, 1, midnight);
+  auto whole = ended(stale, minutes{2});
+  whole.outages = {{.from = *whole.until - milliseconds{32'000}, .slow_stop = true}};
+  const auto next = tenure(n2, 2, *whole.until);
+  const auto turns =
+      merge_tenures({merge_turns({seen_by(n1, {stale}), seen_by(n2, {next, whole})})}, next.token);
+  EXPECT_THAT(history_lines(turns, next.from, Colorizer{false}, 200, true).at(1),
+              testing::EndsWith("it had to be; it was slow to stop on localhost:4001 (32 s)"));
+}
+
 TEST(HistoryText, shows_one_row_per_tenure_and_marks_estimates) {
   setenv("TZ", "UTC", 1);  // NOLINT(concurrency-mt-unsafe): there is one thread
   tzset();

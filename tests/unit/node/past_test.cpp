@@ -63,8 +63,8 @@ TEST_F(Past, newly_started_goose_learns_from_a_witness_why_the_previous_tenure_e
   EXPECT_FALSE(tenures[0].is_estimate("gap_ms"));
   EXPECT_GE(tenures[0].gap_ms, 800U);
   EXPECT_LE(tenures[0].gap_ms, 1500U);
-  EXPECT_TRUE(tenures[1].is_estimate("lasted_ms"))
-      << "expected node a to estimate the length of b's tenure, because it was down at the time";
+  EXPECT_EQ(tenures[1].until, seen_by("c")[1].until)
+      << "expected node a to learn the end of b's tenure, because it was down at the time";
   EXPECT_FALSE(seen_by("c")[1].is_estimate("lasted_ms"));
 
   cluster.restart("b");

@@ -8,6 +8,7 @@ function deedOf(span) {
   if (span.isDisabled) return "disabled";
   if (span.gap && !span.goose) return span.service && span.to === null && "went down";
   if (!span.service) return "became the goose";
+  if (span.slow_stop) return `slow to stop on ${short(nameOf(span.goose))}`;
   const verb = span.gap ? "failed on" : span.isMove ? "moved to" : "started on";
   return `${verb} ${short(nameOf(span.goose))}`;
 }
@@ -41,10 +42,16 @@ function wordsOf(change) {
   const length = `${change.isGuess ? "up to " : ""}${rough(ms)}`;
   const red = (text) => make("span", { className: "bad" }, text);
   const subject = make("b", {}, service ? listed(names.sort(byName)) : short(nameOf(change.goose)));
+  if (change.slow_stop) {
+    return [subject, red(` ${agree("was", names.length)} ${deed}${ms ? ` (${length})` : ""}`), "."];
+  }
   if (gap) return [subject, red(` ${deed}${ms ? ` for ${length}` : ""}`), explained(change)];
+  // Without a `reason`, explained() quotes the node's message, which mentions the quorum itself.
+  const isUnsaid = change.quorum_lost && change.reason !== undefined;
   return [subject, change.isDisabled && ` ${agree("was", names.length)}`, ` ${deed}`,
           explained(change),
-          ms >= gapShown && red(` ${service ? "Downtime:" : "No goose for"} ${length}.`)];
+          ms >= gapShown && red(` ${service ? "Downtime:" : "No goose for"} ${length}.`),
+          isUnsaid && " The cluster had lost its quorum."];
 }
 
 function drawChanges(spans) {
