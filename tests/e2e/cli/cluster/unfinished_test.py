@@ -56,8 +56,9 @@ class Handover(unittest.TestCase):
         for name in "", "db":
             code, out, err = self.hand_over(name, (7, 1), options=SLOW)
             self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
-            self.assertIn("It ends as soon as its command has ended. The change might still be in "
-                          "progress; run `duckduckgoose status", err)
+            self.assertIn("It ends as soon as its command has ended. To limit how long a stop can "
+                          "take, set DUCK_STOP_TIMEOUT. The change might still be in progress; run "
+                          "`duckduckgoose status", err)
 
 
 class Listing(unittest.TestCase):
