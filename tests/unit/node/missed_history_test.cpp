@@ -217,6 +217,19 @@ TEST_F(MissedHistory, every_node_gives_the_time_of_the_election_and_not_of_its_o
   expect_election_time("c");
 }
 
+TEST_F(MissedHistory, every_voter_learns_the_reason_for_a_handover) {
+  const std::vector<std::string> voters{"a", "b", "c", "d", "e"};
+  cluster.found(voters, 5);
+  for (const std::string to : {"e", "d", "c"}) {
+    ASSERT_TRUE(settles());
+    const std::string body = R"({"because":"new kernel","to":")" + cluster.id(to) + R"("})";
+    ASSERT_EQ(cluster.ask(to, "POST", "/handover", body).status, 200U);
+    ASSERT_TRUE(settles());
+    for (const std::string& it : voters)
+      EXPECT_EQ(tenures_of(it).at(0).because, "new kernel") << it;
+  }
+}
+
 TEST_F(MissedHistory, status_lists_a_witness_as_such) {
   start_pair();
   for (const std::string node : {"a", "c"}) {
