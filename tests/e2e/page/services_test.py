@@ -230,6 +230,13 @@ class Findings(ServicesTest):
             node.findings = well
             self.until_look(look, "a is the goose", without=["Cannot check"])
 
+    def test_that_a_proxy_forbids_do_not_reload_the_page(self):
+        node = self.show(service("web"))
+        loads = node.asked.count("/")
+        node.findings = 403
+        self.until_look("warn", "Cannot check everything A proxy is blocking /findings")
+        self.assertEqual(node.asked.count("/"), loads)
+
     def test_of_a_start_or_handover_are_held_back(self):
         for changes in ({"state": "starting", "since_ms": 0}, {"since_ms": 0}):
             with self.subTest(changes):

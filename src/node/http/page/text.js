@@ -29,7 +29,7 @@ const second = 1000, minute = 60 * second, hour = 60 * minute, day = 24 * hour;
 function rough(ms) {
   ms = Math.max(0, ms);
   if (ms < second) return `${Math.round(ms)} ms`;
-  if (ms < 10 * second) return `${(ms / second).toFixed(1)} s`;
+  if (ms < 10 * second) return `${(Math.floor(ms / 100) / 10).toFixed(1)} s`;
   if (ms < minute) return `${Math.floor(ms / second)} s`;
   const two = (big, small, name, smaller) => {
     const rest = Math.floor((ms % big) / small);
