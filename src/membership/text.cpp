@@ -143,7 +143,10 @@ std::string to_text(const Reconciliation& change, const Configuration& config,
                     const LeaderView& leader_view, const NodeNamer& names) {
   const Quorum quorum{config, leader_view};
   const NodeId id = subject_of(change.edit, quorum, leader_view);
-  return change_text(change.edit, names.name_of(id)) + ": " +
+  // A node that has moved is already named after its new address.
+  const Member* const moved =
+      std::holds_alternative<SetAddress>(change.edit) ? config.find(id) : nullptr;
+  return change_text(change.edit, moved != nullptr ? moved->address : names.name_of(id)) + ": " +
          reason_text(change, quorum, id, names);
 }
 

@@ -338,6 +338,8 @@ TEST(Reconciliation, explains_each_change_in_a_readable_message) {
             "reverting the last change to the voters: only 1 of 2 voters are responding");
   EXPECT_EQ(line({"", "1 2 3 4 5", "", "", 3}),
             "demoting 5 to observer: there are 5 voters, but the limit is 3");
+  EXPECT_EQ(line({"", "1 2@b9 3", "", ""}),
+            "changing the address of n2 to b9: the node is now responding at the new address");
 }
 
 }  // namespace
