@@ -181,6 +181,31 @@ class Services(ServicesTest):
         self.run_in_page("document.querySelector('#lanes .gap').click()")
         self.until_shown("web was stopping on c for 1 min")
 
+    def test_top_line_mentions_a_lost_quorum(self):
+        node = self.show(service("web"))
+        cause = "the previous goose, c:1, did not respond"
+        node.history["tenures"] = [
+            {"goose": A, "token": 99, "from": at("20:00"), "cause_code": "promise_ran_out",
+             "cause": f"{cause}; the cluster had lost its quorum", "quorum_lost": True},
+            {"goose": C, "token": 5, "from": at("00:00")}]
+        node.status |= {"token": 99, "cause": cause}
+        self.look_at(node)
+        self.until_shown("ago) after c stopped responding. The cluster had lost its quorum.",
+                         without=["reports:"])
+
+    def test_node_that_is_cut_off_from_one_voter_does_not_claim_that_there_is_no_goose(self):
+        node = self.show(service("web"))
+        node.status |= {"goose": None, "voters_connected": 2}
+        self.look_at(node)
+        self.until_shown("b sees no goose", without=["There is no goose"])
+
+    def test_share_a_line_of_the_history_only_if_they_moved_at_the_same_time(self):
+        starts = {"web": "10:00", "mail": "10:01", "db": "10:05"}
+        self.show(*map(service, starts), past=[
+            {"name": name, "tenures": [{"goose": A, "token": 7, "from": at(time)}]}
+            for name, time in starts.items()])
+        self.until_shown("db started on a.", "mail and web started on a.")
+
     def test_fit_the_screen_width_and_show_a_failing_one_among_256(self):
         names = [f"{i}-".ljust(64, "x") for i in range(255)]
         self.show(*map(service, names), service("web", state="failing"))

@@ -1,7 +1,7 @@
 // The History section: the timelines as sentences, newest first.
 
 const changesShown = 8, changesMost = 100;
-const together = 10 * second;  // Services with the same event in this window share a line.
+const together = 2 * second;  // Services with the same event in this window share a line.
 
 /// What the span's service or machine did. Falsy: the line for the next tenure covers this event.
 function deedOf(span) {
@@ -46,12 +46,9 @@ function wordsOf(change) {
     return [subject, red(` ${agree("was", names.length)} ${deed}${ms ? ` (${length})` : ""}`), "."];
   }
   if (gap) return [subject, red(` ${deed}${ms ? ` for ${length}` : ""}`), explained(change)];
-  // Without a `reason`, explained() quotes the node's message, which mentions the quorum itself.
-  const isUnsaid = change.quorum_lost && change.reason !== undefined;
   return [subject, change.isDisabled && ` ${agree("was", names.length)}`, ` ${deed}`,
           explained(change),
-          ms >= gapShown && red(` ${service ? "Downtime:" : "No goose for"} ${length}.`),
-          isUnsaid && " The cluster had lost its quorum."];
+          ms >= gapShown && red(` ${service ? "Downtime:" : "No goose for"} ${length}.`)];
 }
 
 function drawChanges(spans) {

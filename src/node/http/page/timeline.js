@@ -45,9 +45,12 @@ function causesOf({ goose, cause, cause_code: code }, before) {
 }
 
 /// The end of a sentence about a span: why it began, and any reason that an operator gave.
-function explained({ reason, cause, because }) {
+function explained({ reason, cause, because, quorum_lost, cause_code: code }) {
   const why = reason ? ` after ${reason}` : reason === undefined && cause ? `: ${cause}` : "";
-  return `${short(why)}.${because ? ` Reason: ${inQuotes(because)}.` : ""}`;
+  // Without a `reason`, the node's message is quoted, and that mentions the quorum itself.
+  const isUnsaid = quorum_lost && reason !== undefined && code !== "lost_majority";
+  return `${short(why)}.${isUnsaid ? " The cluster had lost its quorum." : ""}` +
+    (because ? ` Reason: ${inQuotes(because)}.` : "");
 }
 
 /// The tenures and gaps, oldest first. `history` is a /history response.
@@ -163,10 +166,8 @@ function describe(span) {
     : !machine ? "down" : `${span.slow_stop ? "stopping " : gap ? "failing " : ""}on ${machine}`;
   const subject = service ?? machine;
   const look = { className: gap ? "bad" : "" };
-  // The node's message adds details that have no field of their own, such as who voted, or that
-  // the quorum was lost.
-  const details = (!service || span.quorum_lost) && span.reason
-    && short(` Details: ${span.cause}.`);
+  // The node's message adds details that have no field of their own, such as who voted.
+  const details = !service && span.reason && short(` Details: ${span.cause}.`);
   return [make("b", subject ? {} : look, subject ?? "No goose"),
           make("span", look, subject && ` ${to === null ? "has been" : "was"} ${status}`),
           span.isGuess ? " for up to " : " for ", length, ` (${times})${explained(span)}`,
