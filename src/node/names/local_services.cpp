@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/fingerprint.hpp"
 #include "net/address.hpp"
 
 namespace duckduckgoose::node {
@@ -85,7 +84,7 @@ std::optional<TimedStatus> LocalServices::dead_program(const std::string& name) 
   return TimedStatus{{.name = name,
                       .state = names::ServiceState::aside,
                       .why = report_for(name).trouble,
-                      .fingerprints = {fingerprint::make(fingerprint::kind, "library")},
+                      .fingerprints = wire::library_fingerprints(),
                       .abandoned_token = programs.abandoned_turn(name),
                       .delay = death.delay},
                      death.died_at};

@@ -42,6 +42,13 @@ std::optional<NodeId> NameGranter::find_failed_stop(const std::string& name) con
   return std::nullopt;
 }
 
+const wire::RunnerStatus* NameGranter::runner_on(NodeId node, const std::string& name) const {
+  const auto service = services().find(name);
+  if (service == services().end()) return nullptr;
+  const auto runner = service->second.find(node);
+  return runner == service->second.end() ? nullptr : &runner->second.status;
+}
+
 /// If the holder is responsive, its grant is renewed long before the remaining time drops below one
 /// promise.
 jobs::JobLease NameGranter::lease_on_job(const std::string& name) const {

@@ -44,6 +44,8 @@ class NameGranter {
       Instant now, const std::set<std::string>& only = {}) const;
   /// See RunnerSync::services().
   [[nodiscard]] const auto& services() const { return sync_.services(); }
+  /// What `node` has reported about its runner for `name`. Null: it has no such runner.
+  [[nodiscard]] const wire::RunnerStatus* runner_on(NodeId node, const std::string& name) const;
   [[nodiscard]] const ExpectedServices& expected() const { return sync_.expected(); }
   /// True if some node has requested a name during this tenure.
   [[nodiscard]] bool has_names() const { return allocator_ && allocator_->has_names(); }
