@@ -258,5 +258,19 @@ TEST_F(FindingsApi, duck_does_not_forward_a_forwarded_request) {
   EXPECT_EQ(rounds(), 0U);
 }
 
+TEST(FindingsOfJobs, are_unchecked_if_no_quorum_confirms_the_records) {
+  TestCluster cluster;
+  auto settings = cluster.settings("a");
+  settings.promise = 20s;  // The goose's lease must outlast the round.
+  cluster.start_as("a", std::move(settings));
+  cluster.start("b", {"a"});
+  cluster.start("c", {"a"});
+  ASSERT_TRUE(cluster.until([&] { return cluster.agree() && cluster.status("a").voters == 3U; }));
+  cluster.run_for(60s);
+  cluster.cut_off("b", true);
+  cluster.cut_off("c", true);
+  EXPECT_THAT(cluster.ask("a", "GET", "/findings").body, HasSubstr("cannot check the jobs"));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing
