@@ -126,6 +126,17 @@ TEST_F(MissedHistory, tenure_and_turn_record_that_quorum_was_lost_before_them) {
   }
 }
 
+TEST_F(MissedHistory, loss_of_quorum_is_not_recorded_again_at_the_next_failover) {
+  bad_night(false, 26s);
+  cluster.restart("b");
+  ASSERT_TRUE(settles());
+  cluster.kill("a");
+  ASSERT_TRUE(settles());
+  const auto tenures = tenures_of("c");
+  EXPECT_TRUE(tenures.at(1).quorum_lost);
+  EXPECT_FALSE(tenures.at(0).quorum_lost);
+}
+
 TEST_F(MissedHistory, voter_does_not_take_its_own_partition_for_a_loss_of_quorum) {
   cluster.found({"a", "b", "c"}, 3);
   cluster.cut_off("c", true);
@@ -266,6 +277,18 @@ TEST(MissedTurns, stale_copy_adds_a_start_but_does_not_erase_an_end) {
   EXPECT_EQ(turn.lasted_ms, 60'000U);
   EXPECT_TRUE(turns.missed_turns(turns.request_after("")).empty())
       << "expected an empty reply to a voter that has missed nothing";
+}
+
+TEST(MissedTurns, voters_copy_does_not_end_a_turn_that_the_goose_is_watching) {
+  const wire::WallTime began{1h};
+  wire::ServiceStatus mail{.name = "mail"};
+  mail.holder.emplace();
+  mail.token = Token{7};
+  NameHistory turns;
+  ASSERT_TRUE(turns.update({mail}, Term{1}, began));
+  const wire::PastTenure ended{.token = Token{7}, .from = began, .until = began + 60s};
+  turns.catch_up({{.name = "mail", .tenures = {ended}}});
+  EXPECT_FALSE(turns.turns_for("mail").at(0).until);
 }
 
 }  // namespace
