@@ -281,6 +281,15 @@ class Findings(ServicesTest):
                 accept({{ ...state, token: state.token + 1, cause_code: "{code}" }});
                 document.body.dataset.look"""))
 
+    def test_expire_unless_they_are_from_the_current_goose_and_recent(self):
+        for change in "checkup.token -= 1", "checkup.came -= answerLasts":
+            with self.subTest(change):
+                self.show()
+                harness.until("the findings have arrived", lambda: self.run_in_page(
+                    "document.body?.matches('.known') && checkup !== null"))
+                self.assertEqual("Checking for problems", self.run_in_page(
+                    f"came = Date.now(); {change}; draw(); $('goose').innerText"))
+
     def test_of_a_restart_or_of_another_service_are_not_held_back(self):
         for services in ([service("web", state="starting", state_ms=0)],
                          [service("web", state_ms=0)],
@@ -288,6 +297,17 @@ class Findings(ServicesTest):
             with self.subTest(services):
                 self.show(*services, findings=[self.STARTING])
                 self.until_look("warn", self.STARTING["what"])
+
+    def test_of_two_services_are_not_held_back_by_the_start_of_one(self):
+        what = "a:1 is the only machine that can run mail and web"
+        self.show(service("mail"), service("web", state="starting", since_ms=0, state_ms=0),
+                  findings=[finding("name_alone", what)])
+        self.until_shown(what)
+        # The start is held back for only 5 s, so waiting proves nothing.
+        self.assertEqual(1, self.run_in_page("""reported.clear();
+            services.find((it) => it.name === "web").left = listing.came;
+            checkup.came = Date.now();
+            findingsNow(servicesNow(true)).length"""))
 
     def test_of_a_start_are_shown_after_5_s(self):
         self.show(service("web", state="starting", since_ms=0, state_ms=0),
