@@ -31,6 +31,18 @@ inline constexpr bool json::omit_if_default<&History::disabled> = true;
 template <>
 inline constexpr bool json::omit_if_default<&History::lapses> = true;
 
+namespace {
+
+constexpr std::string_view quorum_clause = "; the cluster had lost its quorum";
+
+/// A node that does not know the key drops it from the history that it saves, but keeps the cause.
+void restore_quorum_lost(std::vector<PastTenure>& tenures) {
+  for (PastTenure& it : tenures)
+    it.quorum_lost = it.quorum_lost || it.cause.ends_with(quorum_clause);
+}
+
+}  // namespace
+
 bool PastTenure::is_estimate(std::string_view key) const {
   return about && std::ranges::find(*about, key) != about->end();
 }
@@ -43,9 +55,8 @@ void PastTenure::mark_estimate(std::string_view key, bool is_estimate) {
 }
 
 void PastTenure::set_quorum_lost(bool was_lost) {
-  constexpr std::string_view clause = "; the cluster had lost its quorum";
-  if (cause.ends_with(clause)) cause.resize(cause.size() - clause.size());
-  if (was_lost) cause += clause;
+  if (cause.ends_with(quorum_clause)) cause.resize(cause.size() - quorum_clause.size());
+  if (was_lost) cause += quorum_clause;
   quorum_lost = was_lost;
 }
 
@@ -90,7 +101,12 @@ History to_local_clock(History history, WallTime now) {
 std::string to_json(const History& history) { return json::stringify(history); }
 
 std::expected<History, WireError> parse_history(std::string_view json) {
-  return json::parse_as<History>(json, response_bytes_max);
+  auto history = json::parse_as<History>(json, response_bytes_max);
+  if (!history) return history;
+  restore_quorum_lost(history->tenures);
+  if (!history->names) return history;
+  for (ServiceHistory& it : *history->names) restore_quorum_lost(it.tenures);
+  return history;
 }
 
 std::string to_json(const MissedTurnsRequest& request) { return json::stringify(request); }

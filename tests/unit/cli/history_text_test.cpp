@@ -199,5 +199,19 @@ TEST(HistoryText, shows_one_row_per_tenure_and_marks_estimates) {
               testing::HasSubstr("before 2026-11-24 00:07:00  over 61 s  up to 19 s"));
 }
 
+TEST(ParsedHistory, keeps_a_lost_quorum_whose_key_the_previous_release_has_dropped) {
+  wire::PastTenure tenure{.goose = {.id = NodeId{1}}, .token = Token{2}, .cause = "b:1 was silent"};
+  tenure.set_quorum_lost(true);
+  wire::PastTenure saved = tenure;
+  saved.quorum_lost = false;
+  const auto read = wire::parse_history(
+      wire::to_json(wire::History{.cluster_id = ClusterId{7},
+                                  .tenures = {saved},
+                                  .names = {{{.name = "web", .tenures = {saved}}}}}));
+  ASSERT_TRUE(read) << read.error().reason;
+  EXPECT_EQ(read->tenures.at(0), tenure);
+  EXPECT_EQ(read->names.value().at(0).tenures.at(0), tenure);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli
