@@ -175,6 +175,15 @@ TEST(Findings, do_not_report_a_service_as_down_if_the_goose_is_unreachable) {
   EXPECT_THAT(told(results), testing::Not(says_down));
 }
 
+TEST(Findings, do_not_report_a_service_as_down_while_its_node_is_restarting) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].diagnostics.runners = {{.name = "web", .state = names::ServiceState::waiting}};
+  results.services = {
+      {.name = "web", .holder = {{.id = c, .address = "c:4001"}}, .waiting = {{.id = test::a}}}};
+  test::silence(results.nodes[2], QueryError::refused, "refused the connection");
+  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("c:4001 refused the connection")));
+}
+
 TEST(Findings, name_a_removed_machine_that_still_runs_a_service) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].diagnostics.names = {"web"};
