@@ -83,7 +83,7 @@ class Events(EventsTest):
             self.assertEqual(curl.stdout.readline(), b":\n")
             curl.kill()
 
-    def test_documented_example_client_stops_working_after_a_handover(self):
+    def test_documented_example_client_prints_each_goose(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         program = re.search("(?s)```python\n(.*?)```", PAGE.read_text(encoding="utf-8"))[1]
@@ -93,9 +93,9 @@ class Events(EventsTest):
         self.addCleanup(reader.wait)
         self.addCleanup(reader.stdout.close)
         self.addCleanup(reader.kill)
-        self.assertEqual(reader.stdout.readline(), "work\n")
+        self.assertEqual(reader.stdout.readline(), f"{goose.address}\n")
         self.assertEqual(goose.command("handover")[0], 0)
-        self.assertIn("stop\n", reader.stdout)
+        self.assertIn(f"{self.until_one_goose(nodes).address}\n", reader.stdout)
 
     def test_are_limited_to_32_subscribers(self):
         node = self.first()
