@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "name_runner.hpp"
+#include "net/wall_clock.hpp"
 #include "node/history/history.hpp"
+#include "stranger.hpp"
 #include "wire/history.hpp"
 #include "wire/ids.hpp"
 #include "wire/limits.hpp"
@@ -104,6 +106,43 @@ class MissedHistory : public ::testing::Test {
   std::unique_ptr<NameRunner> on_b;
   std::string address_of_b;
 };
+
+TEST_F(MissedHistory, frozen_voter_does_not_date_a_move_at_its_thaw) {
+  start_pair();
+  cluster.freeze("c");
+  hand_over("b", "/names/mail/handover");
+  cluster.run_for(5s);
+  cluster.resume("c");
+  ASSERT_TRUE(settles());
+  ASSERT_EQ(turns_of("a").size(), 2U);
+  EXPECT_EQ(turns_of("c"), turns_of("a"));
+}
+
+TEST_F(MissedHistory, times_are_converted_again_after_the_senders_clock_has_been_set_back) {
+  cluster.found({"a"}, 1);
+  Stranger peer{cluster, "a"};
+  wire::Hello hello = peer.theirs();
+  hello.incarnation = {.id = NodeId{77}, .starts = 1, .nonce = {5}};
+  hello.address = "localhost:9";
+  hello.to.reset();
+  peer.say(wire::encode(hello));
+  const auto report_turn = [&](std::uint64_t token, std::chrono::hours lag) {
+    const wire::WallTime now = wall_now() - lag;
+    const wire::PastTenure turn{.goose = {.id = NodeId{77}}, .token = Token{token}, .from = now};
+    const wire::History sent{
+        .cluster_id = *hello.cluster_id, .now = now, .names = {{{"mail", {turn}}}}};
+    peer.say(wire::encode(wire::Call{token, "POST", "/history", wire::to_json(sent)}));
+    cluster.run_for(100ms);
+  };
+  report_turn(1, 0h);
+  report_turn(2, 1h);
+  const auto checks = peer.calls("/history?after=" + std::to_string(wire::integer_max));
+  ASSERT_EQ(checks.size(), 1U);
+  const wire::History time{.cluster_id = *hello.cluster_id, .now = wall_now() - 1h};
+  peer.say(wire::encode(wire::Reply{checks[0].id, 200, wire::to_json(time)}));
+  report_turn(3, 1h);
+  EXPECT_LT(wall_now() - turns_of("a").at(0).from, 1s);
+}
 
 TEST_F(MissedHistory, restarted_goose_learns_who_led_and_ran_the_service_meanwhile) {
   bad_night(false);
@@ -277,6 +316,24 @@ TEST(MissedTurns, stale_copy_adds_a_start_but_does_not_erase_an_end) {
   EXPECT_EQ(turn.lasted_ms, 60'000U);
   EXPECT_TRUE(turns.missed_turns(turns.request_after("")).empty())
       << "expected an empty reply to a voter that has missed nothing";
+}
+
+TEST(MissedTurns, outages_outlast_later_moves_until_there_are_too_many) {
+  NameHistory turns;
+  const auto add_turn = [&turns](std::uint64_t token, std::size_t outages) {
+    turns.learn(
+        {{"mail", {{.token = Token{token}, .outages = std::vector<wire::Outage>(outages)}}}});
+  };
+  const auto counts = [&turns] {
+    std::vector<std::size_t> all;
+    for (const wire::PastTenure& it : turns.turns_for("mail")) all.push_back(it.outages.size());
+    return all;
+  };
+  add_turn(1, 4);
+  for (std::uint64_t token = 2; token <= 5; ++token) add_turn(token, 0);
+  EXPECT_THAT(counts(), ::testing::ElementsAre(0, 0, 0, 0, 4));
+  for (std::uint64_t token = 6; token <= 8; ++token) add_turn(token, 4);
+  EXPECT_THAT(counts(), ::testing::ElementsAre(4, 4, 4, 0, 0, 0, 0, 2));
 }
 
 TEST(MissedTurns, voters_copy_does_not_end_a_turn_that_the_goose_is_watching) {

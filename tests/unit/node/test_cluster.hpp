@@ -42,6 +42,9 @@ class TestCluster {
   /// Stops a node, like SIGTERM, and waits until it has exited.
   void stop(const std::string& name);
   void begin_to_stop(const std::string& name) { nodes_.stop(places_.at(name)); }
+  /// These work like SIGSTOP and SIGCONT.
+  void freeze(const std::string& name) { nodes_.freeze(places_.at(name)); }
+  void resume(const std::string& name) { nodes_.resume(places_.at(name)); }
   /// Partitions a node from its peers until this is called with false. HTTP keeps working.
   void cut_off(const std::string& name, bool is_cut);
 
