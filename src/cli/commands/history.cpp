@@ -56,6 +56,23 @@ std::string slow_stop_text(const wire::PastTenure& previous) {
          wire::format_duration(std::max(*previous.until - stop.from, 0ms)) + ")";
 }
 
+/// The periods in which the service was failing during this tenure. Empty: there were none.
+std::string failures_during(const wire::PastTenure& tenure, std::optional<wire::WallTime> now) {
+  std::size_t count = 0;
+  milliseconds total{0};
+  std::string why;
+  for (const wire::Outage& it : tenure.outages) {
+    if (it.slow_stop) continue;
+    ++count;
+    const wire::WallTime end = it.until.value_or(tenure.until.value_or(now.value_or(it.from)));
+    total += std::max(end - it.from, 0ms);
+    why = it.why;
+  }
+  if (count == 0) return {};
+  return "; it then failed here" + (count > 1 ? " " + count_text(count, "time") + "," : "") +
+         " for " + wire::format_duration(total) + (why.empty() ? "" : ": " + why);
+}
+
 /// Uses an operator certificate if this user can read the secret. Without one, the response omits
 /// the reasons that operators gave.
 Expected<wire::History> ask_history(const Values& values, const std::string& address,
@@ -187,6 +204,7 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
     const bool is_present = now && !it.until;
     std::string why = it.cause + (it.because ? ": " + *it.because : "");
     if (i + 1 < tenures.size()) why += slow_stop_text(tenures[i + 1]);
+    why += failures_during(it, now);
     table.add({{.text = address_or_id(it.goose), .style = is_present ? Style::green : Style::plain},
                {.text = std::to_string(it.token.value)},
                {.text = from_text(it)},

@@ -174,6 +174,18 @@ TEST(HistoryText, shows_a_slow_stop_even_if_one_node_has_a_stale_copy_of_the_tur
               testing::EndsWith("it had to be; it was slow to stop on localhost:4001 (32 s)"));
 }
 
+TEST(HistoryText, shows_how_long_a_service_was_failing_on_its_machine) {
+  auto turn = tenure(n1, 1, midnight);
+  const auto row = [&turn] {
+    return history_lines({turn}, midnight + minutes{5}, Colorizer{false}, 200, true).at(1);
+  };
+  turn.outages = {{.from = midnight, .until = midnight + minutes{1}, .why = "it crashed"}};
+  EXPECT_THAT(row(), testing::EndsWith("to be; it then failed here for 60 s: it crashed"));
+  turn.outages.push_back({.from = midnight + minutes{3}, .why = "it hung"});
+  turn.outages.push_back({.from = midnight + minutes{4}, .slow_stop = true});
+  EXPECT_THAT(row(), testing::EndsWith("to be; it then failed here 2 times, for 3 min: it hung"));
+}
+
 TEST(HistoryText, shows_one_row_per_tenure_and_marks_estimates) {
   setenv("TZ", "UTC", 1);  // NOLINT(concurrency-mt-unsafe): there is one thread
   tzset();
