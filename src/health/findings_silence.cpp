@@ -110,11 +110,10 @@ Trouble trouble_seen_by_goose(const Evidence& evidence, const ProbedNode& node) 
     return {"is down, or " + node.error +
             "; if it is running, check the name server and /etc/hosts on the goose's machine"};
   }
-  const auto host = remote_host(node.address);
   return {
       "is not responding: its machine or network is down, a firewall is blocking it, or its node "
       "has hung",
-      {host ? "ping " + *host : "duckduckgoose status --all"}};
+      {"duckduckgoose status --all"}};
 }
 
 Trouble trouble_of_silent(const Evidence& evidence, const ProbedNode& node, bool is_alone) {
