@@ -71,6 +71,28 @@ TEST(LapsedService, is_not_taken_back_from_a_later_holder_that_reconnects_late) 
   }
 }
 
+// The holder's link to its elector stays up, so it has not fetched the turn that it missed.
+TEST(LapsedService, is_not_taken_back_by_a_new_goose_that_was_cut_off_only_from_the_old_one) {
+  DisturbedCluster it{{}};
+  const std::size_t elector = 3 - it.goose - it.holder;
+  const std::size_t observer = 3;
+  fake::ask({.from = elector,
+             .to = elector,
+             .port = 4001,
+             .method = net::Method::post,
+             .target = "/cordon",
+             .body = R"({"node":")" + it.cluster.status(elector).address + "\"}"},
+            20s, [](const auto& /*response*/) {});
+  it.cluster.run_for(2s);
+  it.cluster.world.cut(it.holder, it.goose);
+  it.cluster.world.cut(it.goose, it.holder);
+  it.cluster.run_for(5s);
+  it.isolate(it.goose);
+  it.cluster.run_for(8s);
+  ASSERT_EQ(it.cluster.goose(), it.holder);
+  EXPECT_THAT(it.starts, ElementsAre(it.goose, observer));
+}
+
 TEST(LapsedService, moves_at_the_third_lapse_in_ten_minutes) {
   DisturbedCluster it{{}};
   for (const Duration calm : {601s, 5s, 5s, 5s}) {
