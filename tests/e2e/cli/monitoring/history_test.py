@@ -49,10 +49,16 @@ class History(SecretTest):
             """Returns the last two tokens and the last gap."""
             tenures = self.ask(node, "/history")["tenures"]
             return [it["token"] for it in tenures[:2]], tenures[0].get("gap_ms")
+
+        def agree():
+            """The gap can come from any voter, and each has measured its own."""
+            (tokens, gap_ms), (goose_tokens, goose_gap_ms) = seen_by(first), seen_by(goose)
+            return (tokens == goose_tokens and None not in (gap_ms, goose_gap_ms)
+                    and abs(gap_ms - goose_gap_ms) < 500 * harness.SHORT_PROMISE_S)
         first.start()
         self.until_one_goose([first, *rest])
         harness.until("the restarted node and the goose report the same last two tokens and gap",
-                      lambda: seen_by(first) == seen_by(goose))
+                      agree)
 
     def test_is_kept_when_all_nodes_restart(self):
         nodes = self.cluster(3)
