@@ -9,8 +9,9 @@ import json
 import pathlib
 import re
 import shutil
+import time
 
-from tests.support import ROOT, fake_store, harness, secret_fixture
+from tests.support import ROOT, fake_runner, fake_store, harness, secret_fixture
 
 SAMPLES = ROOT / "tests/released"
 
@@ -87,6 +88,9 @@ class Data(harness.ClusterTest):
         nodes = self.nodes_of(data)
         records = [self.read_whole(node) for node in nodes]
         history = [stored(node.data, "history").get("tenures", []) for node in nodes]
+        # This node can get the file back only from a node that has read it.
+        (nodes[-1].data / "expected").unlink(missing_ok=True)
+        started = time.monotonic()
         for node, record in zip(nodes, records):
             node.start(DUCK_JOIN=",".join(it.address for it in nodes),
                        DUCK_CLUSTER=record["cluster"]["name"])
@@ -111,12 +115,25 @@ class Data(harness.ClusterTest):
                 self.assertEqual(config[key], record["config"][key])
         samples = sorted(data.iterdir())
         self.check_disabled_services(nodes[0], samples[0])
+        self.check_delayed_services(nodes[0], samples[0], started)
+        harness.until("the last node has the expected services again", lambda: (
+            stored(nodes[-1].data, "expected") == stored(samples[-1], "expected")))
         self.check_cordons(nodes, samples)
         self.check_jobs(nodes[0], samples[0])
         for node, sample in zip(nodes, samples):
             node.stop()  # The node rewrites its history when it stops.
             lost = facts_in(stored(sample, "history")) - facts_in(stored(node.data, "history"))
             self.assertEqual(lost, set(), "expected the services' history to be kept")
+
+    def check_delayed_services(self, node, sample, started):
+        """The runner has no delay of its own, so only the file can make it wait."""
+        if not (sample / "delayed").exists():
+            return
+        name, = (sample / "delayed").read_text(encoding="utf-8").split()
+        runner = fake_runner.FakeRunner(fake_runner.Book(), node, name)
+        self.addCleanup(runner.kill)
+        harness.until(f"{name} starts", runner.is_holder)
+        self.assertGreater(time.monotonic() - started, 10, "expected the default takeover delay")
 
     def check_disabled_services(self, node, sample):
         def lines_in(folder):

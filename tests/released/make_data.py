@@ -4,12 +4,13 @@ make.py runs this with the binary of a release. The nodes listen on ports 1 to 3
 that restarts them cannot reach an unrelated node.
 """
 
+import pathlib
 import shutil
 import signal
 
-from tests.support import harness, runner_fixture
+from tests.support import fake_runner, harness, runner_fixture
 
-FILES = "record", "record.held", "history", "jobs", "cordoned"
+FILES = "record", "record.held", "history", "jobs", "cordoned", "delayed", "expected"
 
 
 class MakeData(harness.ClusterTest):
@@ -28,6 +29,7 @@ class MakeData(harness.ClusterTest):
         self.succeed("set", "replace-after", "1h")
         runners = [self.runner(node) for node in (first, second)]
         self.move_service()
+        self.stop_slowly_for_cordon()
         self.let_lease_lapse()
         self.run_jobs()
         self.succeed("disable", "mail", "--because", "restore")
@@ -38,6 +40,7 @@ class MakeData(harness.ClusterTest):
         harness.until("the third node stores its cordon", (third.data / "cordoned").exists)
         for runner in runners:
             runner.stop()
+        self.announce_services()
         self.save()
 
     def succeed(self, *words):
@@ -49,11 +52,27 @@ class MakeData(harness.ClusterTest):
         runner.log = node.log.with_stem(f"runner-{node.port}")
         self.addCleanup(shutil.rmtree, "/run/duckduckgoose-names/mail", ignore_errors=True)
         return runner.start_for("mail", "--", "sh", "-c",
-                                f"echo $$ >{self.folder}/pid; exec sleep infinity")
+                                f"cd {self.folder}; echo $$ >pid; "
+                                "trap 'rm slow && sleep 3; exit 0' TERM; sleep infinity & wait")
 
     def move_service(self):
         for node in self.voters[0], self.voters[1], self.voters[0]:
             self.succeed("handover", "--name", "mail", "--to", node.address, "--because", "test")
+
+    def stop_slowly_for_cordon(self):
+        pathlib.Path(self.folder, "slow").touch()
+        self.succeed("cordon", self.voters[0].address)
+        self.succeed("uncordon", self.voters[0].address)
+        self.succeed("handover", "--name", "mail", "--to", self.voters[0].address)
+
+    def announce_services(self):
+        """Announces a unit with the default takeover delay, and a task of the library."""
+        for name, hello in (("db", {"delay_us": 10_000_000, "default_delay": True}),
+                            ("task", {"stays": True})):
+            runner = fake_runner.FakeRunner(fake_runner.Book(), self.voters[0], name, **hello)
+            self.addCleanup(runner.kill)
+        files = [node.data / name for node in self.voters for name in ("delayed", "expected")]
+        harness.until("each node stores both services", lambda: all(it.exists() for it in files))
 
     def let_lease_lapse(self):
         first, *others = self.voters
@@ -61,6 +80,8 @@ class MakeData(harness.ClusterTest):
             node.stop()
         harness.until("the service stops for lack of a quorum",
                       lambda: first.command("status", "--quiet", "--name", "mail")[0] != 0)
+        # The history records a lost quorum only if it lasts for a second.
+        self.assertEqual(first.command("wait", "--timeout", "2s")[0], 75)
         for node in others:
             node.start()
         self.until_voters(self.voters, 3)

@@ -86,8 +86,9 @@ class Book(Observer):
 
 
 class FakeRunner(threading.Thread):
-    def __init__(self, book, node, name, priority=100):
+    def __init__(self, book, node, name, priority=100, **more):
         super().__init__(daemon=True)
+        self.more = more  # Further keys of the runner's hello.
         self.book, self.node, self.name, self.priority = book, node, name, priority
         self.hello = {}  # The hello message that the node has sent.
         self.token = self.cluster = self.until = None
@@ -131,7 +132,7 @@ class FakeRunner(threading.Thread):
 
     def talk(self, line):
         self.say(line, type="runner", protocol=[1, 1], version="test", run="0" * 32,
-                 name=self.name, priority=self.priority)
+                 name=self.name, priority=self.priority, **self.more)
         text = b""
         with selectors.DefaultSelector() as selector:
             selector.register(line, selectors.EVENT_READ)
