@@ -110,6 +110,10 @@ void JobCoordinator::resume() {
   if (leads && !pending_.empty() && !is_loaded_ && has_quorum(&Voter::has_sent_table)) {
     is_loaded_ = true;
     table_.limit_clock_lead(clock_lead_.value_or(Duration{0}));
+    // An earlier table might have been lost. If its times and run numbers came up again, a machine
+    // that remembers one of them would seem to be retrying (J2).
+    if (table_.stamp == ConfigVersion{})
+      table_.advance(std::min<Duration>(wall_now().time_since_epoch(), jobs::clock_max / 2));
   }
   std::list<Pending> done;
   for (auto next = pending_.begin(); next != pending_.end();) {

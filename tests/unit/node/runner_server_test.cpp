@@ -132,6 +132,25 @@ TEST(JobRecords, do_not_prevent_the_retirement_of_a_task_with_the_same_name) {
               HasSubstr("is a scheduled job"));
 }
 
+TEST(JobRecords, continue_the_clock_and_the_run_numbers_of_a_lost_table) {
+  SingleNodeCluster cluster;
+  const auto first_run = [&cluster] {
+    cluster.run_for(10s);
+    Caller job{cluster};
+    job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
+    EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+    create_run(cluster, job);
+    return std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
+  };
+  const jobs::JobResponse lost = first_run();
+  cluster.stop("a");
+  cluster.disk().remove_at("/a/jobs");
+  cluster.restart("a");
+  const jobs::JobResponse next = first_run();
+  EXPECT_GE(next.clock, lost.clock + 10s);
+  EXPECT_GT(next.run, lost.run);
+}
+
 // After the restart, no request makes the goose read the records in its new term.
 TEST(JobRecords, reach_new_voters_without_waiting_for_a_job) {
   SingleNodeCluster cluster;
