@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -158,7 +159,8 @@ class SimCluster {
   void kill_all(std::size_t place);
 
   std::deque<Duck> ducks_;
-  std::deque<Runner> runners_;
+  /// A list, because a job can be invoked while kill_all() is waiting for another runner.
+  std::list<Runner> runners_;
   std::size_t moves_ = 0;
   std::uint64_t digest_ = 0;
 };

@@ -74,6 +74,8 @@ add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
 add_sim_test(jobs_new_voters quick 600 nodes --jobs --only 105025377)
 # In this seed, all job records are lost, and one machine remembers a time from the lost table.
 add_sim_test(jobs_lost_table quick 600 nodes --jobs --only 105072524)
+# In this seed, a job is invoked while a power cut is waiting for a runner to finish its step.
+add_sim_test(jobs_during_power_cut quick 600 nodes --jobs --only 105075656)
 # In this seed, a voter is restored from a backup that lacks the long promise of a slow election.
 add_sim_test(names_restored_promise quick 60 nodes --names --only 210072338)
 # In this seed, the goose's lease expires while its node is dead and its keeper waits for a CPU.
