@@ -75,13 +75,24 @@ Step mend_even(const Quorum& quorum, const std::vector<NodeId>& removals) {
   return {};
 }
 
-Step add_successor(const Quorum& quorum) {
+const PeerView& view_of(const Member& newcomer, const std::vector<PeerView>& peers) {
+  return *std::ranges::find(peers, newcomer.id, [](const auto& it) { return it.member.id; });
+}
+
+/// True if the leader could hand over to `peer` once that is a voter. A node that is promoted for a
+/// handover that cannot take place would be demoted and promoted again without end.
+bool would_take_over(const PeerView& peer) {
+  return peer.member.may_lead && !peer.declines_to_lead && !peer.has_handed_over;
+}
+
+Step add_successor(const Quorum& quorum, const std::vector<PeerView>& peers) {
   const auto may_follow = [&](const Member* it) {
     return it->id != quorum.leader() && it->may_lead && !quorum.is_being_removed(it->id);
   };
   if (std::ranges::any_of(quorum.members(), may_follow)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
-    if (newcomer->may_lead) return add(*newcomer, ChangeReason::removal_needs_a_successor);
+    if (would_take_over(view_of(*newcomer, peers)))
+      return add(*newcomer, ChangeReason::removal_needs_a_successor);
   }
   return {};
 }
@@ -95,12 +106,12 @@ Step make_room(const Quorum& quorum) {
   return add(*newcomers.front(), ChangeReason::removal_needs_a_voter);
 }
 
-Step remove_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals) {
-  if (Step dropped = drop_asked_for(quorum, removals)) return dropped;
-  for (const NodeId id : removals) {
+Step remove_asked_for(const Quorum& quorum, const LeaderView& leader_view) {
+  if (Step dropped = drop_asked_for(quorum, leader_view.removals)) return dropped;
+  for (const NodeId id : leader_view.removals) {
     Step step;
     if (id == quorum.leader()) {
-      step = add_successor(quorum);
+      step = add_successor(quorum, leader_view.peers);
       if (!step && quorum.size() > 1 && !quorum.has_majority_without(id)) step = make_room(quorum);
     } else if (quorum.is_voter(id)) {
       step = make_room(quorum);
@@ -240,7 +251,7 @@ Step move_vote(const Quorum& quorum) {
 /// True if the leader cannot do the work and `peer` could take it over.
 bool can_relieve(const Quorum& quorum, const PeerView& peer) {
   return quorum.penalty(quorum.leader()) > 0 && quorum.penalty(peer.member.id) == 0 &&
-         peer.member.may_lead && !peer.declines_to_lead && !peer.has_handed_over;
+         would_take_over(peer);
 }
 
 /// If no voter can do the work, the leader promotes an observer that can, and hands over to it.
@@ -256,9 +267,8 @@ Step add_worker(const Quorum& quorum, const std::vector<PeerView>& peers) {
   };
   if (std::ranges::any_of(quorum.members(), can_work)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
-    const auto seen =
-        std::ranges::find(peers, newcomer->id, [](const auto& it) { return it.member.id; });
-    if (can_relieve(quorum, *seen)) return add(*newcomer, ChangeReason::work_needs_a_successor);
+    if (can_relieve(quorum, view_of(*newcomer, peers)))
+      return add(*newcomer, ChangeReason::work_needs_a_successor);
   }
   return {};
 }
@@ -316,7 +326,7 @@ std::optional<Reconciliation> reconcile(const Configuration& config,
   // Five voters and four voters both need a quorum of three. If an odd number of voters lacks a
   // quorum, dropping one would not restore it, so no change could take effect.
   if (!quorum.has_majority()) return {};
-  if (Step step = remove_asked_for(quorum, leader_view.removals)) return step;
+  if (Step step = remove_asked_for(quorum, leader_view)) return step;
   if (is_leaving) return {};
   if (Step step = keep_to_limit(quorum)) return step;
   if (Step step = replace_displaced(quorum)) return step;

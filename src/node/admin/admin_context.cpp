@@ -77,8 +77,10 @@ Result core_refusal(Outcome outcome, const std::string& what) {
 }
 
 std::string AdminContext::describe_silent(const std::vector<NodeId>& silent) const {
-  if (silent.empty())
-    return "all other nodes were started with --observer or are also being removed";
+  if (silent.empty()) {
+    return "all other nodes were started with --observer, are also being removed, or have just "
+           "restarted or failed";
+  }
   return names.names_of(silent) +
          (silent.size() == 1 ? " is not responding" : " are not responding");
 }
