@@ -178,13 +178,14 @@ DialPolicy PeerConnector::policy() const {
                             ? std::optional{hurry_interval(config.promise)}
                             : std::nullopt;
   const Duration ack_timeout = std::clamp(config.promise, ack_timeout_min, ack_timeout_max);
+  const Duration dead_after = has_goose ? Duration{0} : config.promise / 2;
   if (!engine_.raft().is_voter()) {
     const bool is_urgent = needs_goose && now < hurry_until_ + observer_urgency_time;
     // A thousand observers can lose their goose simultaneously. They wait before dialling so that
     // the voters can elect the next goose first. The wait is shorter than two promises, after which
     // the observers would conclude that there is no goose.
     return {.timeout = std::min(observer_wait_max, config.promise / 2),
-            .dead_after = has_goose ? Duration{0} : config.promise / 2,
+            .dead_after = dead_after,
             .is_urgent = is_urgent,
             .hurry_interval = interval,
             .ack_timeout = is_urgent ? ack_timeout : Duration{0}};
@@ -194,7 +195,8 @@ DialPolicy PeerConnector::policy() const {
   };
   const auto there = static_cast<std::size_t>(std::ranges::count_if(config.members, is_there));
   const bool has_majority = there >= majority_of(config.members.size());
-  return {.is_urgent = !has_majority || needs_goose,
+  return {.dead_after = dead_after,
+          .is_urgent = !has_majority || needs_goose,
           .hurry_interval = interval,
           .ack_timeout = ack_timeout};
 }
@@ -229,7 +231,7 @@ void PeerConnector::ping_silent_voters() {
   }
   if (engine_.raft().is_voter() || is_overdue || now >= wait_deadline) {
     peers_.ping_silent_voters(promise / 2);
-    if (!engine_.raft().is_voter()) reconnect_soon();  // the link to the goose might be dead
+    if (!engine_.raft().is_voter() || !has_goose) reconnect_soon();  // a link might be dead
   } else if (!agent_.has_names()) {
     next = wait_deadline;
   }

@@ -126,7 +126,7 @@ class Peers {
   void set_targets(std::vector<DialTarget> targets, const DialPolicy& policy);
 
   /// Pings every connected voter that has been silent for at least `silence`, and every dialled
-  /// node that has not joined yet. An observer without a goose pings all nodes.
+  /// node that has not joined yet. Without a goose, it also pings nodes that might know of one.
   void ping_silent_voters(Duration silence);
   /// When this node last heard from any connected voter. None: no voter is connected.
   [[nodiscard]] std::optional<Instant> last_voter_contact() const;
@@ -309,6 +309,7 @@ class Peers {
   [[nodiscard]] bool has_room_for(NodeId id) const;
   [[nodiscard]] bool is_trusted(const trust::Caller& caller) const;
   [[nodiscard]] bool is_outdated(const Connection& connection) const;
+  [[nodiscard]] bool is_in_doubt(NodeId id) const;
   [[nodiscard]] bool seems_dead(NodeId id) const;
   void renew_hellos();
   [[nodiscard]] static LinkSerials serials_of(const Connection& connection);

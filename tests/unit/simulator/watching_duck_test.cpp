@@ -133,6 +133,27 @@ TEST(SimCluster, an_observer_finds_the_new_voters_if_it_moves_after_the_goose_di
   move_to_new_voters(true);
 }
 
+// Only the observer can tell the voter where the others are, but their connection is dead.
+TEST(SimCluster, a_voter_that_has_moved_redials_the_observer_through_which_it_finds_the_others) {
+  Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
+  constexpr std::size_t lost = 2;
+  it.cluster.stop(lost);
+  it.cluster.run_for(1s);
+  it.cut_off(lost);
+  it.cluster.world.heal(it.cluster[lost].machine, it.cluster[it.watcher].machine);
+  it.cluster.world.heal(it.cluster[it.watcher].machine, it.cluster[lost].machine);
+  it.cluster.start(lost);
+  it.cluster.run_for(5s);
+  it.cut_off(lost);
+  for (std::size_t voter = 0; voter < 3; ++voter) {
+    it.cluster.move(voter);
+    it.cluster.run_for(2s);
+  }
+  it.cluster.world.heal_all();
+  EXPECT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s))
+      << it.cluster.status(lost).cause;
+}
+
 // Two observers know only voters that no longer exist. One of the observers finds a new voter
 // through its --join list.
 TEST(SimCluster, a_duck_finds_the_goose_through_another_duck_that_has_found_it) {
