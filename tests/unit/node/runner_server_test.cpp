@@ -132,23 +132,34 @@ TEST(JobRecords, do_not_prevent_the_retirement_of_a_task_with_the_same_name) {
               HasSubstr("is a scheduled job"));
 }
 
+/// Invokes `backup` on a cluster that has no job records, and returns the goose's response.
+jobs::JobResponse first_run(TestCluster& cluster) {
+  cluster.run_for(10s);
+  Caller job{cluster};
+  job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
+  EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
+  create_run(cluster, job);
+  return std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
+}
+
+// The monotonic clock starts again at each boot, so only the wall clock shows the downtime.
 TEST(JobRecords, continue_the_clock_and_the_run_numbers_of_a_lost_table) {
   SingleNodeCluster cluster;
-  const auto first_run = [&cluster] {
-    cluster.run_for(10s);
-    Caller job{cluster};
-    job.line->send(wire::encode_line(names::RunnerHello{.name = "backup", .records = true}));
-    EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
-    create_run(cluster, job);
-    return std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
-  };
-  const jobs::JobResponse lost = first_run();
+  const jobs::JobResponse lost = first_run(cluster);
   cluster.stop("a");
   cluster.disk().remove_at("/a/jobs");
+  cluster.world().machine(0).set_ahead = 1h;
   cluster.restart("a");
-  const jobs::JobResponse next = first_run();
-  EXPECT_GE(next.clock, lost.clock + 10s);
+  const jobs::JobResponse next = first_run(cluster);
+  EXPECT_GE(next.clock, lost.clock + 1h + 10s);
   EXPECT_GT(next.run, lost.run);
+}
+
+// The table's clock stops at its limit, and no run would be due after that.
+TEST(JobRecords, have_a_running_clock_even_if_the_wall_clock_was_centuries_ahead) {
+  SingleNodeCluster cluster;
+  cluster.world().machine(0).set_ahead = std::chrono::years{200};
+  EXPECT_LT(first_run(cluster).clock, jobs::clock_max - std::chrono::years{100});
 }
 
 // After the restart, no request makes the goose read the records in its new term.
