@@ -163,6 +163,23 @@ TEST(LeaderView, removes_the_only_voter_after_it_has_handed_over) {
                                            ChangeReason::removal_was_asked));
 }
 
+// Otherwise the previous leader could never succeed the current one.
+TEST(LeaderView, marks_the_node_that_has_handed_over_for_only_two_promises) {
+  Flock flock;
+  flock.join();
+  flock.run(200ms);
+  flock.remove(NodeId{1});
+  flock.run(200ms);
+  ASSERT_NE(flock.leader(), nullptr);
+  const Instant elected = flock.leader()->leader()->since;
+  const auto is_marked_after = [&](Duration time) {
+    const auto leader_view = leader_view_of(*flock.leader(), elected + time);
+    return leader_view.value().peers.at(0).has_handed_over;
+  };
+  EXPECT_TRUE(is_marked_after(2 * promise_default - 1ms));
+  EXPECT_FALSE(is_marked_after(2 * promise_default));
+}
+
 TEST(LeaderView, removes_the_leader_of_three_voters_after_it_has_handed_over) {
   Flock flock;
   for (int i = 0; i < 3; ++i) flock.join();
