@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,17 @@ struct Watched {
     const auto members = cluster.status(goose).members;
     const auto id = cluster[place].node->id();
     return std::ranges::any_of(members, [&](const auto& at) { return at.id == id && at.voter; });
+  }
+
+  /// Restarts a voter that can reach only the observer, and that therefore dials it.
+  void strand_with_watcher(std::size_t voter) {
+    cluster.stop(voter);
+    cluster.run_for(1s);
+    cut_off(voter);
+    cluster.world.heal(cluster[voter].machine, cluster[watcher].machine);
+    cluster.world.heal(cluster[watcher].machine, cluster[voter].machine);
+    cluster.start(voter);
+    cluster.run_for(5s);
   }
 
   /// Replaces the two witness voters with these nodes.
@@ -134,16 +146,11 @@ TEST(SimCluster, an_observer_finds_the_new_voters_if_it_moves_after_the_goose_di
 }
 
 // Only the observer can tell the voter where the others are, but their connection is dead.
-TEST(SimCluster, a_voter_that_has_moved_redials_the_observer_through_which_it_finds_the_others) {
+void move_all_voters(Duration stranded_for) {
   Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
   constexpr std::size_t lost = 2;
-  it.cluster.stop(lost);
-  it.cluster.run_for(1s);
-  it.cut_off(lost);
-  it.cluster.world.heal(it.cluster[lost].machine, it.cluster[it.watcher].machine);
-  it.cluster.world.heal(it.cluster[it.watcher].machine, it.cluster[lost].machine);
-  it.cluster.start(lost);
-  it.cluster.run_for(5s);
+  it.strand_with_watcher(lost);
+  it.cluster.run_for(stranded_for);
   it.cut_off(lost);
   for (std::size_t voter = 0; voter < 3; ++voter) {
     it.cluster.move(voter);
@@ -152,6 +159,54 @@ TEST(SimCluster, a_voter_that_has_moved_redials_the_observer_through_which_it_fi
   it.cluster.world.heal_all();
   EXPECT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s))
       << it.cluster.status(lost).cause;
+}
+
+TEST(SimCluster, a_voter_that_has_moved_redials_the_observer_through_which_it_finds_the_others) {
+  move_all_voters(0s);
+}
+
+// By then the warnings about the missing goose, which also start dials, are a minute apart.
+TEST(SimCluster, a_voter_redials_a_silent_observer_even_after_a_long_time_without_a_goose) {
+  move_all_voters(1min);
+}
+
+TEST(SimCluster, a_voter_without_a_goose_keeps_its_connection_to_a_distant_observer) {
+  Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
+  constexpr std::size_t lost = 2;
+  it.strand_with_watcher(lost);
+  fake::World& world = it.cluster.world;
+  world.routes[{it.cluster[lost].machine, it.cluster[it.watcher].machine}] = {.delay = 100ms};
+  const std::uint64_t before = world.tally.connections;
+  it.cluster.run_for(10s);
+  EXPECT_EQ(world.tally.connections, before);
+}
+
+TEST(SimCluster, a_voter_that_has_a_goose_does_not_ping_an_observer_that_it_has_dialled) {
+  Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
+  it.strand_with_watcher(2);
+  it.cluster.kill(1);  // While a voter is missing, the observer's address remains a dial target.
+  it.cluster.world.heal_all();
+  ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s));
+  it.cluster.run_for(5s);
+  it.cluster.freeze(it.watcher);
+  it.cluster.run_for(5s);
+  const auto members = it.cluster.status(2).members;
+  const auto seen = std::ranges::find_if(members, [](const auto& at) { return !at.voter; });
+  ASSERT_NE(seen, members.end());
+  EXPECT_TRUE(seen->connected) << "expected no ping, and therefore no unanswered ping";
+}
+
+// There can be a thousand observers, and the voters are busy with the election.
+TEST(SimCluster, a_voter_without_a_goose_does_not_ping_observers_that_it_has_not_dialled) {
+  Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
+  it.cluster.freeze(it.watcher);
+  it.cluster.kill(it.goose);
+  it.cluster.run_for(1s);
+  fake::World& world = it.cluster.world;
+  world.cut(it.cluster[1].machine, it.cluster[it.watcher].machine);
+  const std::uint64_t before = world.tally.lost;
+  it.cluster.run_for(5s);
+  EXPECT_EQ(world.tally.lost, before);
 }
 
 // Two observers know only voters that no longer exist. One of the observers finds a new voter
