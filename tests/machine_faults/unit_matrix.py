@@ -158,6 +158,10 @@ class Trial:
             self.until("the unit's first start fails on machine a, as planned",
                        lambda: self.workload.recorder.times("failure", ["a"], 0))
         self.until_running(may_block=self.row.start_fails and self.row.remains)
+        # A start that has exceeded JobTimeoutSec= has failed, even if the unit is active. If there
+        # were spares already, the service could leave machine a before the partition.
+        self.until("the runner on machine a reports that the service is running",
+                   lambda: self.a.status(f"--name {self.name}").get("state") == "running")
         for machine in self.b, self.c:
             machine.run(f"systemctl start {self.runner}")
 
