@@ -264,8 +264,10 @@ void ClusterChaos::wipe_voters() {
     if (place != last) cluster_.wipe(place);
   }
   // A founder that knows of no election would bootstrap the next cluster with the others. The wipes
-  // below could then destroy a majority of that cluster.
-  const bool keeps_cluster = cluster_.status(last).term.value_or(Term{}) > Term{};
+  // below could then destroy a majority of that cluster. A wipe can take time, so the last founder
+  // might have exited by now.
+  const bool keeps_cluster =
+      cluster_[last].lives() && cluster_.status(last).term.value_or(Term{}) > Term{};
   if (prng_.below(2) == 0 && keeps_cluster) {
     start_all();
     cluster_.run_for(prng_.up_to(10 * plan_.promise));
