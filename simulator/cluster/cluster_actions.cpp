@@ -106,6 +106,7 @@ void ClusterChaos::freeze(std::size_t place, ClusterAction action) {
     cluster_.freeze(place);
   } else {
     programs_.excuse_hook(place);
+    frozen_keepers_.insert(place);
     cluster_.freeze_keeper(place);
   }
   cluster_.world.call_at(cluster_.world.now() + prng_.up_to(3 * plan_.promise), 0,

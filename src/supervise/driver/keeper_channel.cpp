@@ -43,6 +43,8 @@ void KeeperChannel::beat() {
   if (!socket_) return;
   const keeper::Beat beat = listener_.beat();
   is_goose_ = beat.lease_end.has_value();
+  // Under the longer promise, the keeper might have slept for more than the new timeout.
+  if (beat.promise < promise_) silence_.reset();
   promise_ = beat.promise;
   if (!is_goose_) os::Liveness::set(liveness_->goose_alive_at, {});
   send(beat);

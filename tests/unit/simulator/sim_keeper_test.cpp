@@ -356,6 +356,23 @@ TEST(SimKeeper, does_not_cause_a_failover_when_the_promise_changes) {
   }
 }
 
+// The keeper sleeps for up to a second under the old promise, and has 250 ms to respond under the
+// new one. The save wakes it up, but it is asleep again by the time the slow voters respond.
+TEST(SimKeeper, is_not_taken_for_hung_if_it_is_asleep_when_the_promise_is_shortened) {
+  for (Duration delay = 0ms; delay < 500ms; delay += 100ms) {
+    Working it;
+    post(it.cluster, it.goose, "/settings", R"({"promise_ms":10000})");
+    it.cluster.run_for(3s + delay);
+    for (const std::size_t other : {1U, 2U}) it.cluster.freeze((it.goose + other) % 3);
+    post(it.cluster, it.goose, "/settings", R"({"promise_ms":1000})");
+    it.cluster.run_for(500ms);
+    for (const std::size_t other : {1U, 2U}) it.cluster.resume((it.goose + other) % 3);
+    it.cluster.run_for(3s);
+    EXPECT_EQ(it.cluster.status(it.goose).promise_ms, 1000U);
+    EXPECT_THAT(it.programs, ElementsAre()) << "after " << delay / 1ms << " ms";
+  }
+}
+
 // The goose shortens the promise while it is partitioned. The other nodes still use the old, long
 // promise, so they take over the virtual IP without any extra wait.
 TEST(SimKeeper, does_not_renew_the_vip_under_a_promise_that_no_other_node_knows) {
