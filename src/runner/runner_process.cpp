@@ -188,11 +188,7 @@ void RunnerProcess::start_components() {
                             if (job_) return job_->finish(code);
                             stop(why, {code, {}});
                           },
-                      .on_change =
-                          [this] {
-                            if (lease_source_->has_lease()) return publish_soon();
-                            on_state_changed();
-                          },
+                      .on_change = [this] { on_workload_changed(); },
                       .vip_refusal = [this] { return lease_source_->standing().vip_refusal; },
                       .waits_for_unit = [this] { return unit_news_ && unit_news_->is_waiting(); }});
   driver_->start();
@@ -338,6 +334,14 @@ void RunnerProcess::on_lease_changed() {
   if (driver_) driver_->reconcile();
   publish_soon();
   if (is_stopping_) resume_stopping();
+}
+
+/// A failed on-duck hook is reported before the lease is released, because `handover` and `cordon`
+/// ask about it as soon as the service has moved.
+void RunnerProcess::on_workload_changed() {
+  if (!lease_source_->has_lease()) return on_state_changed();
+  if (driver_ && driver_->supervisor().last_hook().displayed_failure()) report_state();
+  publish_soon();
 }
 
 /// Deferred, so that the command starts first.

@@ -63,6 +63,7 @@ class RunnerProcess {
   void inherit_unconfirmed_stop();
   [[nodiscard]] bool is_stop_confirmed() const;
   void on_lease_changed();
+  void on_workload_changed();
   void publish_soon();
   void publish_state();
   void on_state_changed();

@@ -91,7 +91,10 @@ void Machine::hear(net::LocalConnection& line, std::string_view text) {
     line.send(wire::encode_line(
         names::NodeHello{.version = "1", .id = NodeId{7}, .refused = refused, .delays = true}));
   } else if (const auto* const ask = std::get_if<names::RunnerRequest>(&*it)) {
-    if (said.empty() || said.back() != words_of(*ask)) said.push_back(words_of(*ask));
+    if (said.empty() || said.back() != words_of(*ask)) {
+      said.push_back(words_of(*ask));
+      reports_before.push_back(report);
+    }
     last_request = *ask;
     asked_at = world.now();
     if (answers) line.send(wire::encode_line(answer_to(*ask)));

@@ -81,6 +81,7 @@ class Machine {
 
   /// The runner's requests, such as "waits" or "runs 7", without consecutive duplicates.
   std::vector<std::string> said;
+  std::vector<names::Report> reports_before;  ///< The last report before each entry in `said`.
   names::RunnerRequest last_request;
   Instant asked_at;                   ///< When the node read `last_request`.
   int hellos = 0;                     ///< How often the runner has connected.

@@ -44,6 +44,28 @@ TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_repeats_its_ans
   EXPECT_LT(lasted, 4500ms);
 }
 
+// `handover` asks about the hook as soon as the service has moved. A busy runner learns of the
+// hook's failure and of the end of the work at the same time.
+TEST(Turn, of_a_warm_command_is_released_only_after_its_failed_cleanup_has_been_reported) {
+  Machine it{[](supervise::WorkloadSettings& workload) {
+    with_hook(workload);
+    workload.programs.on_goose = "on-goose";
+    workload.programs.warm_stop_timeout = 8s;
+  }};
+  it.give(7);
+  it.until([&] { return !it.programs.empty() && it.programs.back() == "on-goose ends"; });
+  it.until_said("runs 7");
+  it.behaviours["on-duck"] = {.runs_for = 10ms, .exit_code = 1};
+  it.revoke();
+  it.until([&] { return it.programs.back() == "on-duck starts"; });
+  it.runner.freeze();
+  it.until([&] { return it.programs.back() == "command ends"; });
+  it.run_for(10ms);
+  it.runner.resume();
+  it.until_said("over 7");
+  EXPECT_EQ(it.reports_before.back().on_duck_failure, "exit code 1");
+}
+
 TEST(Turn, is_renewed_by_repeated_answers_without_further_requests) {
   Machine it;
   it.give(7);
