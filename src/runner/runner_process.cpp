@@ -346,14 +346,12 @@ void RunnerProcess::on_workload_changed() {
 
 /// Deferred, so that the command starts first.
 void RunnerProcess::publish_soon() {
-  publish_timer_ = loop_.timer_at(net::Loop::now(), [this] { publish_state(); });
-}
-
-void RunnerProcess::publish_state() {
-  keeper_.leader_changed();
-  keeper_.set_proof(lease_source_->death_proof());
-  keeper_.keep_alive();
-  on_state_changed();
+  publish_timer_ = loop_.timer_at(net::Loop::now(), [this] {
+    keeper_.leader_changed();
+    keeper_.set_proof(lease_source_->death_proof());
+    keeper_.keep_alive();
+    on_state_changed();
+  });
 }
 
 void RunnerProcess::on_keeper_silent() {

@@ -65,7 +65,6 @@ class RunnerProcess {
   void on_lease_changed();
   void on_workload_changed();
   void publish_soon();
-  void publish_state();
   void on_state_changed();
   void update_request();
   void report_state();
@@ -115,7 +114,7 @@ class RunnerProcess {
   net::Timer ready_timer_;    ///< Warns if the readiness check is still failing after startup.
   net::Timer timer_;          ///< Retries the lock, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
-  net::Timer publish_timer_;  ///< Calls publish_state().
+  net::Timer publish_timer_;  ///< See publish_soon().
   net::Timer block_timer_;    ///< Blocks the service if the earlier run's warm command survives.
 };
 

@@ -255,6 +255,7 @@ class Peers {
     /// True if this node was not in a cluster when it sent its hello on this link.
     bool was_fresh = false;
     net::Timer timer;  ///< Closes the connection if it stays unbound or has been retired.
+    [[nodiscard]] LinkSerials serials() const;
   };
   /// A cluster member with at least one bound connection.
   struct LinkedNode {
@@ -312,7 +313,6 @@ class Peers {
   [[nodiscard]] bool is_in_doubt(NodeId id) const;
   [[nodiscard]] bool seems_dead(NodeId id) const;
   void renew_hellos();
-  [[nodiscard]] static LinkSerials serials_of(const Connection& connection);
   [[nodiscard]] bool is_voter(NodeId id) const;
   [[nodiscard]] std::size_t unbound_count() const;
 
