@@ -201,13 +201,15 @@ void World::pair(ProcessId keeper, ProcessId node) {
   processes_.at(node).partner = keeper;
 }
 
-/// A busy process is reported as blocked on disk.
+/// A busy process is reported as blocked on disk. So is the partner of a process that has spent
+/// time in this step, because a step is atomic and the partner has had no chance to respond.
 std::optional<ProcessSample> World::sample_of_partner() const {
   using State = ProcessSample::State;
   const auto found = processes_.find(processes_.at(running_).partner);
   if (found == processes_.end()) return std::nullopt;
   if (found->second.is_frozen) return ProcessSample{.state = State::stopped};
-  return ProcessSample{.state = found->second.is_busy ? State::blocked : State::sleeping};
+  const bool is_held_up = found->second.is_busy || spent_ > Duration{0};
+  return ProcessSample{.state = is_held_up ? State::blocked : State::sleeping};
 }
 
 void World::finish_step(ProcessId process) {
