@@ -122,6 +122,16 @@ TEST(Join, skips_a_cluster_whose_voters_are_all_gone) {
             "joining cluster pond through b:1");
 }
 
+// The host names were mixed up when the cluster was created. Its founder is still waiting for the
+// others, so no other cluster can be created either.
+TEST(Join, joins_a_cluster_that_lists_every_voter_including_this_node_at_the_wrong_address) {
+  TargetResponse founder = member("a:1", 1, {Term{0}, 1});
+  founder.config.members = {
+      {NodeId{1}, "c:1", true}, {NodeId{2}, "a:1", true}, {me.id, "b:1", true}};
+  EXPECT_EQ(choice_of({founder, fresh("b:1", 2), fresh("c:1", me.id.value)}),
+            "joining cluster pond through a:1");
+}
+
 TEST(Discovery, rejoins_a_cluster_that_it_left_only_if_the_cluster_has_a_goose) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
