@@ -238,10 +238,13 @@ std::vector<NodeId> AddressBook::displaced() const {
 
 bool AddressBook::has_cluster_ended(const Record& record, bool has_leader, Instant now) {
   std::vector<NodeId> lost = displaced();
-  const bool are_all = !record.config.has(record.node.id) && can_never_have_leader(record, lost);
+  std::erase(lost, me_);
+  // If a voter has taken part in an election, the winner might be alive and need its vote.
+  const bool may_be_needed = record.config.has(record.node.id) && record.term > Term{};
+  const bool seems_ended = !may_be_needed && can_never_have_leader(record, lost);
   std::erase_if(lost, [this](NodeId it) { return !find(it)->is_lost_to_outsider; });
   if (can_never_have_leader(record, lost)) return true;
-  if (!are_all || has_leader) {
+  if (!seems_ended || has_leader) {
     all_displaced_since_.reset();
     return false;
   }

@@ -18,12 +18,12 @@ bool is_joinable(const Record::Node& me, const Configuration& config) {
 
 /// True if this cluster can never have a leader again, because other nodes have taken all its
 /// voters' addresses. If this node already found that out while it was a member, it does not need
-/// to poll those addresses again. A cluster that lists this node still has a voter, even if the
-/// host names were mixed up when it was created.
-bool is_abandoned(const Record::Node& me, const TargetResponse& of, ClusterId left_cluster,
+/// to poll those addresses again. A voter that responds is not gone, even if it is listed at
+/// another address because the host names were mixed up when the cluster was created.
+bool is_abandoned(const TargetResponse& of, ClusterId left_cluster,
                   const std::vector<PollResult>& heard) {
   if (of.cluster.id == left_cluster) return !of.knows_leader;
-  if (of.config.has(me.id)) return false;
+  if (of.config.has(of.node.id)) return false;
   const auto is_gone_from = [&](const Member& voter, const PollResult& it) {
     const auto* answer = std::get_if<TargetResponse>(&it);
     return answer != nullptr && answer->target == voter.address &&
@@ -69,7 +69,7 @@ Sorted sort(const Record::Node& me, const PollTargets& poll, const std::vector<P
       sorted.has_fresh = true;
     } else if (!is_joinable(me, answer.config)) {
       sorted.waits.push_back(with_reason(answer.target, "its cluster has not elected a goose yet"));
-    } else if (is_abandoned(me, answer, poll.left_cluster, heard)) {
+    } else if (is_abandoned(answer, poll.left_cluster, heard)) {
       sorted.waits.push_back(with_reason(answer.target, "its cluster has no voters left"));
     } else {
       sorted.of_our_name.push_back(&answer);

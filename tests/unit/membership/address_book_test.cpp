@@ -221,6 +221,37 @@ TEST(AddressBook, detects_that_the_cluster_has_ended_when_all_voters_are_displac
       << "expected the 10 s wait to restart, because the cluster had a goose 1 s ago";
 }
 
+/// The record of n4 as one of three founders, before the first election.
+Record founder() {
+  Record record = observer();
+  record.config.stamp = {Term{}, 1};
+  record.config.members.push_back({n4, "d:4001", true});
+  return record;
+}
+
+// The host names were mixed up during the bootstrap, so n1 is listed under n4's name. Both n1 and
+// n2 have since lost their disks.
+TEST(AddressBook, lets_a_founder_start_over_if_it_finds_itself_at_a_lost_founders_address) {
+  AddressBook known{founder(), "a:4001", {}};
+  known.on_dial_result({n1, n4, ours}, ours, false);
+  known.on_dial_result({n2, n5, none}, ours, false);
+  EXPECT_FALSE(known.has_cluster_ended(founder(), false, now));
+  EXPECT_TRUE(known.has_cluster_ended(founder(), false, now + 10s));
+
+  Record has_voted = founder();
+  has_voted.term = Term{1};
+  EXPECT_FALSE(known.has_cluster_ended(has_voted, false, now + 10s))
+      << "expected n4 to stay, because n1 might have won the election";
+}
+
+TEST(AddressBook, does_not_count_the_founder_itself_as_lost) {
+  AddressBook known{founder(), "a:4001", {}};
+  known.on_dial_result({n1, n4, ours}, ours, false);
+  known.on_verified(n2, "d:4001", {n2});
+  EXPECT_FALSE(known.has_cluster_ended(founder(), false, now));
+  EXPECT_FALSE(known.has_cluster_ended(founder(), false, now + 10s));
+}
+
 TEST(AddressBook, saves_the_addresses_of_voters_and_connected_nodes) {
   AddressBook known = known_to_n4();
   EXPECT_EQ(known.addresses_to_save(), Strings{"10.0.0.9:4001"});

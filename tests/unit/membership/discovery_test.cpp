@@ -132,6 +132,10 @@ TEST(Join, joins_a_cluster_that_lists_every_voter_including_this_node_at_the_wro
             "joining cluster pond through a:1");
 }
 
+TEST(Join, joins_a_working_cluster_whose_voters_are_at_each_others_addresses) {
+  EXPECT_EQ(choice_of({member("a:1", 2), member("b:1", 1)}), "joining cluster pond through a:1");
+}
+
 TEST(Discovery, rejoins_a_cluster_that_it_left_only_if_the_cluster_has_a_goose) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;

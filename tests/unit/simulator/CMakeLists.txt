@@ -76,6 +76,8 @@ add_sim_test(nodes_exit_during_wipe quick 60 nodes --only 945869605)
 add_sim_test(nodes_slow_save_after_beat quick 60 nodes --only 946043966)
 # In this seed, a founder creates the cluster while all three host names lead to the wrong machines.
 add_sim_test(nodes_rotated_names quick 60 nodes --only 946098372)
+# In this seed, two founders' host names are swapped, and then all but one of the disks are lost.
+add_sim_test(nodes_swapped_names_lost_disks quick 60 nodes --only 946172179)
 # In this seed, the record of a job's latest run is lost with a voter's disk.
 add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
 # In this seed, a cluster with a job's record grows to three voters, and then loses its goose.
