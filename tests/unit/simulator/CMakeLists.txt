@@ -78,6 +78,8 @@ add_sim_test(nodes_slow_save_after_beat quick 60 nodes --only 946043966)
 add_sim_test(nodes_rotated_names quick 60 nodes --only 946098372)
 # In this seed, two founders' host names are swapped, and then all but one of the disks are lost.
 add_sim_test(nodes_swapped_names_lost_disks quick 60 nodes --only 946172179)
+# In this seed, a frozen node's vote is late, and the next goose loses power soon afterwards.
+add_sim_test(nodes_late_vote_of_frozen_node quick 60 nodes --only 946242891)
 # In this seed, the record of a job's latest run is lost with a voter's disk.
 add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
 # In this seed, a cluster with a job's record grows to three voters, and then loses its goose.
