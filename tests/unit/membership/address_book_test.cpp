@@ -244,6 +244,17 @@ TEST(AddressBook, lets_a_founder_start_over_if_it_finds_itself_at_a_lost_founder
       << "expected n4 to stay, because n1 might have won the election";
 }
 
+// Only n4 is left, so it does not matter whether n1 or n2 won the election.
+TEST(AddressBook, lets_a_founder_that_has_voted_start_over_if_outsiders_have_replaced_the_others) {
+  Record has_voted = founder();
+  has_voted.term = Term{1};
+  AddressBook known{has_voted, "d:4001", {}};
+  known.on_dial_result({n1, NodeId{8}, none}, ours, false);
+  EXPECT_FALSE(known.has_cluster_ended(has_voted, false, now));
+  known.on_dial_result({n2, NodeId{9}, none}, ours, false);
+  EXPECT_TRUE(known.has_cluster_ended(has_voted, false, now));
+}
+
 TEST(AddressBook, does_not_count_the_founder_itself_as_lost) {
   AddressBook known{founder(), "a:4001", {}};
   known.on_dial_result({n1, n4, ours}, ours, false);

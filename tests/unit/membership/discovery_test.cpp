@@ -136,6 +136,16 @@ TEST(Join, joins_a_working_cluster_whose_voters_are_at_each_others_addresses) {
   EXPECT_EQ(choice_of({member("a:1", 2), member("b:1", 1)}), "joining cluster pond through a:1");
 }
 
+// The founder cannot be elected until another founder has joined it.
+TEST(Join, joins_a_founder_at_the_wrong_address_although_it_has_no_goose) {
+  TargetResponse founder = member("a:1", 1, {Term{0}, 1});
+  founder.config.members = {
+      {NodeId{1}, "c:1", true}, {NodeId{2}, "a:1", true}, {me.id, "b:1", true}};
+  founder.knows_leader = false;
+  EXPECT_THAT(choice_of({founder, fresh("b:1", 2), fresh("c:1", me.id.value)}),
+              HasSubstr("joining cluster pond through a:1"));
+}
+
 TEST(Discovery, rejoins_a_cluster_that_it_left_only_if_the_cluster_has_a_goose) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
