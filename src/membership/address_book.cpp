@@ -239,12 +239,14 @@ std::vector<NodeId> AddressBook::displaced() const {
 bool AddressBook::has_cluster_ended(const Record& record, bool has_leader, Instant now) {
   std::vector<NodeId> lost = displaced();
   std::erase(lost, me_);
-  // If a voter has taken part in an election, the winner might be alive and need its vote.
-  const bool may_be_needed = record.config.has(record.node.id) && record.term > Term{};
-  const bool seems_ended = !may_be_needed && can_never_have_leader(record, lost);
+  const bool seems_ended = can_never_have_leader(record, lost);
   std::erase_if(lost, [this](NodeId it) { return !find(it)->is_lost_to_outsider; });
   if (can_never_have_leader(record, lost)) return true;
-  if (!seems_ended || has_leader) {
+  // A voter stays if it has seen an election, because the winner might need its vote. It also stays
+  // if no outsider has responded, because the other voters might only be down.
+  const bool may_be_needed =
+      record.config.has(record.node.id) && (record.term > Term{} || lost.empty());
+  if (!seems_ended || may_be_needed || has_leader) {
     all_displaced_since_.reset();
     return false;
   }

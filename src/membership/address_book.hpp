@@ -123,7 +123,8 @@ class AddressBook final : public NodeNamer {
   /// its voters' addresses. If those nodes are outside the cluster, the result is true immediately
   /// (see can_never_have_leader()). If they are in the cluster, they might be its new voters, or
   /// the host names might be mixed up. The result then becomes true only after ten promise periods
-  /// (Configuration::promise) without a leader, and never on a voter that has seen an election.
+  /// (Configuration::promise) without a leader. On a voter, it also takes at least one outsider,
+  /// and the voter must not have seen an election.
   [[nodiscard]] bool has_cluster_ended(const Record& record, bool has_leader, Instant now);
 
   /// Rebuilds the list of addresses to save: the voters' addresses, the numeric addresses of voters

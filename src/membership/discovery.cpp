@@ -18,12 +18,13 @@ bool is_joinable(const Record::Node& me, const Configuration& config) {
 
 /// True if this cluster can never have a leader again, because other nodes have taken all its
 /// voters' addresses. If this node already found that out while it was a member, it does not need
-/// to poll those addresses again. A voter that responds is not gone, even if it is listed at
-/// another address because the host names were mixed up when the cluster was created.
+/// to poll those addresses again. A voter that responds at another voter's address is not gone:
+/// the host names might have been mixed up when the cluster was created.
 bool is_abandoned(const TargetResponse& of, ClusterId left_cluster,
                   const std::vector<PollResult>& heard) {
   if (of.cluster.id == left_cluster) return !of.knows_leader;
-  if (of.config.has(of.node.id)) return false;
+  const bool is_listed = std::ranges::count(of.config.members, of.target, &Member::address) > 0;
+  if (is_listed && of.config.has(of.node.id)) return false;
   const auto is_gone_from = [&](const Member& voter, const PollResult& it) {
     const auto* answer = std::get_if<TargetResponse>(&it);
     return answer != nullptr && answer->target == voter.address &&

@@ -255,9 +255,18 @@ TEST(AddressBook, lets_a_founder_that_has_voted_start_over_if_outsiders_have_rep
   EXPECT_TRUE(known.has_cluster_ended(has_voted, false, now));
 }
 
+// A wildcard record leads to n4 while the other founders are down.
+TEST(AddressBook, keeps_a_founder_that_finds_only_itself_at_the_other_founders_addresses) {
+  AddressBook known{founder(), "d:4001", {}};
+  known.on_dial_result({n1, n4, ours}, ours, false);
+  known.on_dial_result({n2, n4, ours}, ours, false);
+  EXPECT_FALSE(known.has_cluster_ended(founder(), false, now));
+  EXPECT_FALSE(known.has_cluster_ended(founder(), false, now + 10s));
+}
+
 TEST(AddressBook, does_not_count_the_founder_itself_as_lost) {
   AddressBook known{founder(), "a:4001", {}};
-  known.on_dial_result({n1, n4, ours}, ours, false);
+  known.on_dial_result({n1, n5, none}, ours, false);
   known.on_verified(n2, "d:4001", {n2});
   EXPECT_FALSE(known.has_cluster_ended(founder(), false, now));
   EXPECT_FALSE(known.has_cluster_ended(founder(), false, now + 10s));

@@ -146,6 +146,12 @@ TEST(Join, joins_a_founder_at_the_wrong_address_although_it_has_no_goose) {
               HasSubstr("joining cluster pond through a:1"));
 }
 
+TEST(Join, ignores_a_voter_of_an_old_cluster_whose_addresses_now_belong_to_a_new_one) {
+  const TargetResponse stale = in_cluster(member("d:1", 1), "pond", ClusterId{98});
+  EXPECT_EQ(choice_of({member("a:1", 1), member("b:1", 2), stale}),
+            "joining cluster pond through a:1");
+}
+
 TEST(Discovery, rejoins_a_cluster_that_it_left_only_if_the_cluster_has_a_goose) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
