@@ -80,6 +80,8 @@ add_sim_test(nodes_rotated_names quick 60 nodes --only 946098372)
 add_sim_test(nodes_swapped_names_lost_disks quick 60 nodes --only 946172179)
 # In this seed, a frozen node's vote is late, and the next goose loses power soon afterwards.
 add_sim_test(nodes_late_vote_of_frozen_node quick 60 nodes --only 946242891)
+# In this seed, the goose cannot retry its on-duck hook because its keeper is frozen, and then dies.
+add_sim_test(nodes_aborted_hook_retry quick 60 nodes --only 946378979)
 # In this seed, the record of a job's latest run is lost with a voter's disk.
 add_sim_test(jobs_lost_record quick 600 nodes --jobs --only 105010405)
 # In this seed, a cluster with a job's record grows to three voters, and then loses its goose.
