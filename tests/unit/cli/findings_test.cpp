@@ -206,6 +206,14 @@ TEST(Findings, are_empty_for_a_healthy_cluster) {
   EXPECT_THAT(texts_in(results), IsEmpty()) << "expected no findings, because node a can take over";
 }
 
+TEST(Findings, do_not_count_the_goose_twice_if_it_also_responds_at_another_address) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].status = results.nodes[1].status;
+  EXPECT_THAT(texts_in(results), testing::Not(Contains(testing::StartsWith("two_geese"))));
+  results.nodes[2].status->token = Token{5};  // a clone with the same ID
+  EXPECT_THAT(texts_in(results), Contains(testing::StartsWith("two_geese")));
+}
+
 TEST(Findings, say_how_to_start_a_stopped_node) {
   ProbeResults results = test::three_nodes();
   for (const std::size_t i : {0U, 2U}) {
