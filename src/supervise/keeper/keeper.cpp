@@ -264,12 +264,18 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
                          vip_holder_->is_unplugged();
     return host_.notify(exit);
   }
+  // Only a timeout kills the last hook, and a warm command is killed along with it.
+  const bool was_late = kind == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
+  const auto killed_after = was_late ? hook_timeout_ : std::nullopt;
   // The node must learn of the command's exit, so don't let a hook's exit overwrite that report.
-  if (pending_exit_ && pending_exit_->kind == ProgramKind::command) return;
+  if (pending_exit_ && pending_exit_->kind == ProgramKind::command) {
+    if (was_late) host_.notify(ProgramExited{kind, exit_code, false, killed_after});
+    return;
+  }
   const bool has_standby = workload_processes_->has_standby();
   if (kind == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
     // The command might not know that this machine has lost the work, so it must be stopped.
-    host_.notify(ProgramExited{kind, exit_code});
+    host_.notify(ProgramExited{kind, exit_code, false, killed_after});
     static_cast<void>(workload_processes_->stop_standby());
     return;
   }
@@ -292,11 +298,8 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
                   : !core_.is_stopping_work() && workload_processes_->has_orphans(node_);
   if (left_orphans && workload_processes_->is_foreground())
     host_.notify(LeftoversEnded{workload_processes_->orphan_names(node_)});
-  pending_exit_ = ProgramExited{kind, exit_code, left_orphans};
+  pending_exit_ = ProgramExited{kind, exit_code, left_orphans, killed_after};
   pending_exit_->was_cancelled = workload_processes_->was_cancelled();
-  // Nothing else is running by the time of the last hook, so only a timeout can have killed it.
-  const bool was_late = kind == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
-  if (was_late) pending_exit_->killed_after = hook_timeout_;
   const bool may_finish =
       kind == ProgramKind::command && (core_.is_stopping_work() || standby_kill_at_);
   set_cleanup(may_finish && !is_killing() ? Cleanup::draining : Cleanup::killing);

@@ -66,6 +66,22 @@ TEST(Turn, of_a_warm_command_is_released_only_after_its_failed_cleanup_has_been_
   EXPECT_EQ(it.reports_before.back().on_duck_failure, "exit code 1");
 }
 
+TEST(Turn, of_a_warm_command_reports_a_cleanup_that_has_timed_out) {
+  Machine it{[](supervise::WorkloadSettings& workload) {
+    with_hook(workload);
+    workload.programs.on_goose = "on-goose";
+    workload.programs.warm_stop_timeout = 8s;
+  }};
+  it.give(7);
+  it.until([&] { return !it.programs.empty() && it.programs.back() == "on-goose ends"; });
+  it.until_said("runs 7");
+  it.behaviours["on-duck"] = {.runs_for = 1h};
+  it.revoke();
+  it.until_said("over 7");
+  EXPECT_THAT(it.reports_before.back().on_duck_failure.value_or(""),
+              ::testing::HasSubstr("timed out"));
+}
+
 TEST(Turn, is_renewed_by_repeated_answers_without_further_requests) {
   Machine it;
   it.give(7);

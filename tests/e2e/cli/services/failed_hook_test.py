@@ -14,10 +14,10 @@ class FailedHook(RunnersTest):
         super().setUp()
         self.hook_words = "--on-duck", self.as_former_goose("exit 3")
 
-    def assert_told(self, answer, hook, node):
+    def assert_told(self, answer, hook, node, how="(exit code 3)"):
         code, out, err = answer
         self.assertEqual(code, 1, out + err)
-        self.assertIn(f"{hook} failed on {node.address} (exit code 3)", err)
+        self.assertIn(f"{hook} failed on {node.address} {how}", err)
 
     def service_on_first(self, *options):
         """Returns the node that runs the service, and the spare."""
@@ -44,6 +44,14 @@ class FailedHook(RunnersTest):
                                               self.hook("echo promoted >>$BOOK"))
         self.until_line("promoted")
         self.assert_told(second.command("handover", "--name", self.name), f"for {self.name}", first)
+
+    def test_makes_the_handover_of_a_warm_service_report_a_timeout(self):
+        self.hook_words = "--on-duck", self.hook("! grep -q promoted $BOOK || sleep 100")
+        first, second = self.service_on_first("--warm", "--stop-timeout", "2s", "--on-goose",
+                                              self.hook("echo promoted >>$BOOK"))
+        self.until_line("promoted")
+        answer = second.command("handover", "--name", self.name)
+        self.assert_told(answer, f"for {self.name}", first, "(it timed out and was killed")
 
     def test_makes_a_cordon_that_moves_a_service_report_failure(self):
         first, second = self.service_on_first()
