@@ -57,6 +57,25 @@ class FailedHook(RunnersTest):
         first, second = self.service_on_first()
         self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
+    def test_makes_a_repeated_cordon_report_failure_until_a_retry_succeeds(self):
+        repaired = pathlib.Path(self.folder, "repaired")
+        self.hook_words = "--on-duck", self.hook(
+            f"! grep -q promoted $BOOK || test -e {repaired} || exit 3")
+        first, second = self.service_on_first("--on-goose", self.hook("echo promoted >>$BOOK"))
+        for _ in range(2):
+            self.assert_told(second.command("cordon", first.address), f"for {self.name}", first)
+        repaired.touch()
+        harness.until("the cordon succeeds",
+                      lambda: second.command("cordon", first.address)[0] == 0)
+
+    def test_makes_a_repeated_cordon_of_the_goose_report_failure(self):
+        first, second, _ = self.cluster_of_three("--on-goose", self.hook("touch $BOOK.$DUCK_ID"),
+                                                 "--on-duck",
+                                                 self.hook("! test -e $BOOK.$DUCK_ID || exit 3"))
+        self.started()
+        for _ in range(2):
+            self.assert_told(second.command("cordon", first.address), "the on-duck hook", first)
+
     def test_makes_a_cordon_report_failure_even_if_another_service_stops_cleanly(self):
         first, second = self.service_on_first()
         other = f"a-{self.name}"
