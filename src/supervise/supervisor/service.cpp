@@ -186,11 +186,15 @@ void Service::note_wait(const Step& step) {
   if (step.in.wait_end) policy_.on_command_wait(std::min(*step.in.wait_end, step.in.now));
 }
 
-void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
+void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit, bool is_turn_ending) {
   const int exit_code = exit.exit_code;
   note_wait(step);
   const os::RunResult result = result_of(step, exit_code);
-  if (is_active() || is_warm_) note_exit(step, result, exit.left_orphans);
+  if (is_warm_ && is_turn_ending) {
+    bad_exits_ = short_runs_ = 0;
+  } else if (is_active() || is_warm_) {
+    note_exit(step, result, exit.left_orphans);
+  }
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
   const bool recurs = is_log_throttled_ && bad_exits_ > 1 && !state_.is(State::stopping);
   step.info("command", "the command exited (" + os::describe_exit(exit_code) + ")",

@@ -95,7 +95,8 @@ class Service {
   void on_addresses(Step& step, bool ok, bool are_in_use);
   void on_hook_timeout(Step& step) const;
   void on_hook_exit(Step& step, int exit_code);
-  void on_command_exit(Step& step, const keeper::ProgramExited& exit);
+  /// `is_turn_ending`: the keeper is stopping the work, which can include a warm command.
+  void on_command_exit(Step& step, const keeper::ProgramExited& exit, bool is_turn_ending);
   void on_warm_command_lost(Step& step, os::RunResult result);
   void on_health_timer(Step& step) { health_.on_timer(step); }
   void on_check_exit(Step& step, const keeper::ProgramExited& exit) {

@@ -264,7 +264,7 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   if (exit.kind == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
   if (exit.kind != command || !service_.is_command_running()) return;
   if (fallback_.may_command_be_alive()) warn_if_outlived(step, exit.at);
-  service_.on_command_exit(step, exit);
+  service_.on_command_exit(step, exit, holds_lease_ && state_.is(State::stopping));
   if (!is_warm()) return;
   last_hook_.require(step);  // the next standby must be told its role
   if (service_.is_active() && os::RunResult{exit.exit_code}.is(os::RunResult::Kind::crash))

@@ -494,6 +494,36 @@ TEST_F(WarmCommand, lowers_its_machines_rank_only_if_it_crashes_while_active) {
   EXPECT_FALSE(is_demoted_by(143));
 }
 
+TEST_F(WarmCommand, is_not_in_a_crash_loop_after_being_stopped_for_failed_on_duck_hooks) {
+  get_lease();
+  for (int turn = 0; turn < 2; ++turn) {
+    step(Timer::start);
+    step(keeper::WorkStopping{});
+    step(ProgramExited{.kind = ProgramKind::on_duck, .exit_code = 1});
+    step(ProgramExited{.kind = ProgramKind::command, .exit_code = 143});
+    step(keeper::WorkEnded{});
+    const auto lease = std::exchange(in.lease, std::nullopt);
+    step(Timer::warm_restart);
+    step(ProgramExited{.kind = ProgramKind::on_duck});
+    step(keeper::WorkEnded{});
+    in.lease = lease;
+    step(Supervisor::LeaseChanged{});
+  }
+  step(Timer::start);
+  ASSERT_EQ(supervisor.service().counts().starts, 3);
+  EXPECT_EQ(supervisor.condition(in.now).state, names::ServiceState::starting);
+}
+
+TEST_F(WarmCommand, is_in_a_crash_loop_if_it_keeps_exiting_while_it_is_put_on_standby) {
+  step(Supervisor::Started{});
+  for (int run = 0; run < 2; ++run) {
+    step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
+    step(keeper::WorkEnded{});
+    step(Timer::warm_restart);
+  }
+  EXPECT_EQ(supervisor.service().crash_loop_text(in.now), "its command failed with exit code 1");
+}
+
 TEST_F(WarmCommand, releases_the_service_if_it_exits_just_before_the_work_begins) {
   get_lease();
   step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
