@@ -44,17 +44,23 @@ TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_repeats_its_ans
   EXPECT_LT(lasted, 4500ms);
 }
 
-// `handover` asks about the hook as soon as the service has moved. A busy runner learns of the
-// hook's failure and of the end of the work at the same time.
-TEST(Turn, of_a_warm_command_is_released_only_after_its_failed_cleanup_has_been_reported) {
-  Machine it{[](supervise::WorkloadSettings& workload) {
-    with_hook(workload);
-    workload.programs.on_goose = "on-goose";
-    workload.programs.warm_stop_timeout = 8s;
-  }};
+void with_warm_command(supervise::WorkloadSettings& workload) {
+  with_hook(workload);
+  workload.programs.on_goose = "on-goose";
+  workload.programs.warm_stop_timeout = 8s;
+}
+
+void promote_warm_command(Machine& it) {
   it.give(7);
   it.until([&] { return !it.programs.empty() && it.programs.back() == "on-goose ends"; });
   it.until_said("runs 7");
+}
+
+// `handover` asks about the hook as soon as the service has moved. A busy runner learns of the
+// hook's failure and of the end of the work at the same time.
+TEST(Turn, of_a_warm_command_is_released_only_after_its_failed_cleanup_has_been_reported) {
+  Machine it{with_warm_command};
+  promote_warm_command(it);
   it.behaviours["on-duck"] = {.runs_for = 10ms, .exit_code = 1};
   it.revoke();
   it.until([&] { return it.programs.back() == "on-duck starts"; });
@@ -67,14 +73,8 @@ TEST(Turn, of_a_warm_command_is_released_only_after_its_failed_cleanup_has_been_
 }
 
 TEST(Turn, of_a_warm_command_reports_a_cleanup_that_has_timed_out) {
-  Machine it{[](supervise::WorkloadSettings& workload) {
-    with_hook(workload);
-    workload.programs.on_goose = "on-goose";
-    workload.programs.warm_stop_timeout = 8s;
-  }};
-  it.give(7);
-  it.until([&] { return !it.programs.empty() && it.programs.back() == "on-goose ends"; });
-  it.until_said("runs 7");
+  Machine it{with_warm_command};
+  promote_warm_command(it);
   it.behaviours["on-duck"] = {.runs_for = 1h};
   it.revoke();
   it.until_said("over 7");
