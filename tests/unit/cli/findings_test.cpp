@@ -214,6 +214,13 @@ TEST(Findings, do_not_count_the_goose_twice_if_it_also_responds_at_another_addre
   EXPECT_THAT(texts_in(results), Contains(testing::StartsWith("two_geese")));
 }
 
+TEST(Findings, report_two_geese_even_if_they_have_the_same_token) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].status->mode = wire::Mode::goose;
+  results.nodes[2].status->goose->id = c;
+  EXPECT_THAT(texts_in(results), Contains(testing::StartsWith("two_geese: c:4001")));
+}
+
 TEST(Findings, say_how_to_start_a_stopped_node) {
   ProbeResults results = test::three_nodes();
   for (const std::size_t i : {0U, 2U}) {

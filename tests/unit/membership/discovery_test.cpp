@@ -152,6 +152,11 @@ TEST(Join, ignores_a_voter_of_an_old_cluster_whose_addresses_now_belong_to_a_new
             "joining cluster pond through a:1");
 }
 
+TEST(Join, skips_a_cluster_whose_observer_responds_at_a_lost_voters_address) {
+  EXPECT_THAT(choice_of({member("a:1", 3), fresh("b:1", 12)}),
+              HasSubstr("a:1 (its cluster has no voters left)"));
+}
+
 TEST(Discovery, rejoins_a_cluster_that_it_left_only_if_the_cluster_has_a_goose) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;

@@ -76,6 +76,23 @@ class FailedHook(RunnersTest):
         for _ in range(2):
             self.assert_told(second.command("cordon", first.address), "the on-duck hook", first)
 
+    def test_is_ignored_by_a_repeated_cordon_if_no_other_machine_took_over(self):
+        first, second, _ = self.cluster_for_services()
+        self.run_at(second.port, "--on-duck", "exit 3")
+        harness.until("the hook has failed", lambda: "exit code 3" in
+                      second.command("status", "--name", self.name, "--json")[1])
+        for _ in range(2):
+            self.assertEqual(first.command("cordon", second.address)[::2], (0, ""))
+
+    def test_of_another_node_at_the_same_address_is_ignored_by_a_repeated_cordon(self):
+        first = self.first()
+        broken = self.node().start("--on-duck", "exit 3")
+        harness.until("the hook has failed", lambda: (broken.status() or {}).get("on_duck_failure"))
+        hidden = self.joined(first, DUCK_ADVERTISE=broken.address, DUCK_OBSERVER="yes")
+        self.until_one_goose([first, hidden])
+        for _ in range(2):
+            self.assertEqual(first.command("cordon", hidden.status()["id"])[::2], (0, ""))
+
     def test_makes_a_cordon_report_failure_even_if_another_service_stops_cleanly(self):
         first, second = self.service_on_first()
         other = f"a-{self.name}"

@@ -524,6 +524,29 @@ TEST_F(WarmCommand, is_in_a_crash_loop_if_it_keeps_exiting_while_it_is_put_on_st
   EXPECT_EQ(supervisor.service().crash_loop_text(in.now), "its command failed with exit code 1");
 }
 
+TEST_F(WarmCommand, counts_a_crash_while_it_is_active) {
+  get_lease();
+  step(Timer::start);
+  step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
+  EXPECT_EQ(supervisor.condition(in.now).why, "its command failed with exit code 1");
+}
+
+TEST_F(WarmCommand, forgets_its_earlier_crashes_when_it_is_stopped_at_the_end_of_a_turn) {
+  step(Supervisor::Started{});
+  for (int run = 0; run < 2; ++run) {
+    in.now += 1s;
+    step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
+    step(keeper::WorkEnded{});
+    step(Timer::warm_restart);
+  }
+  get_lease();
+  step(Timer::start);
+  step(keeper::WorkStopping{});
+  ASSERT_TRUE(supervisor.service().keeps_crashing(in.now));
+  step(ProgramExited{.kind = ProgramKind::command, .exit_code = 143});
+  EXPECT_FALSE(supervisor.service().keeps_crashing(in.now));
+}
+
 TEST_F(WarmCommand, releases_the_service_if_it_exits_just_before_the_work_begins) {
   get_lease();
   step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
