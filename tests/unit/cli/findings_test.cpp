@@ -221,6 +221,15 @@ TEST(Findings, report_two_geese_even_if_they_have_the_same_token) {
   EXPECT_THAT(texts_in(results), Contains(testing::StartsWith("two_geese: c:4001")));
 }
 
+TEST(Findings, report_two_geese_even_if_the_later_one_does_not_respond) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].status = results.nodes[1].status;
+  results.nodes[2].status->id = results.nodes[2].status->goose->id = test::c;
+  results.nodes[2].status->token = Token{5};
+  test::silence(results.nodes[1], QueryError::silent, "timed out");
+  EXPECT_THAT(texts_in(results), Contains(testing::StartsWith("two_geese")));
+}
+
 TEST(Findings, say_how_to_start_a_stopped_node) {
   ProbeResults results = test::three_nodes();
   for (const std::size_t i : {0U, 2U}) {
