@@ -264,9 +264,9 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
                          vip_holder_->is_unplugged();
     return host_.notify(exit);
   }
-  // Only a timeout kills the last hook, and a warm command is killed along with it.
+  // If the last hook is late, a warm command is killed along with it.
   const bool was_late = kind == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
-  const auto killed_after = was_late ? hook_timeout_ : std::nullopt;
+  const auto killed_after = was_late && !core_.is_hook_cut_short() ? hook_timeout_ : std::nullopt;
   // The node must learn of the command's exit, so don't let a hook's exit overwrite that report.
   if (pending_exit_ && pending_exit_->kind == ProgramKind::command) {
     if (was_late) host_.notify(ProgramExited{kind, exit_code, false, killed_after});

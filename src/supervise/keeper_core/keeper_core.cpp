@@ -155,8 +155,12 @@ Duration KeeperCore::extra_time() const {
 /// When the command and all its descendants must be dead: at the requested limit, or just before
 /// the end of the takeover delay that follows the lease.
 Instant KeeperCore::work_deadline() const {
-  const Instant last = KillDeadlines{last_lease_end_ + extra_time(), promise_}.keeper;
+  const Instant last = latest_kill_at();
   return work_.is(Stage::runs) ? last : std::min(work_deadline_, last);
+}
+
+Instant KeeperCore::latest_kill_at() const {
+  return KillDeadlines{last_lease_end_ + extra_time(), promise_}.keeper;
 }
 
 Instant KeeperCore::sigterm_at() const { return sigterm_time(last_lease_end_, promise_, grace_); }
@@ -164,6 +168,10 @@ Instant KeeperCore::sigterm_at() const { return sigterm_time(last_lease_end_, pr
 std::optional<Instant> KeeperCore::unplanned_kill_at() const {
   const bool has_lease = lease_end_ && !is_superseded_ && now_ < sigterm_at();
   return work_.is(Stage::ends) && !killed_early_ && !has_lease ? sigkill_at() : std::nullopt;
+}
+
+bool KeeperCore::is_hook_cut_short() const {
+  return is_warm_ && (node_is_gone() || is_superseded_ || now_ >= latest_kill_at());
 }
 
 /// Without a takeover delay, the addresses are removed once the command is dead. With a takeover

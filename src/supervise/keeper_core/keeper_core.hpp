@@ -219,6 +219,8 @@ class KeeperCore {
   /// When the stopping command gets SIGKILL, if its lease has run low or is lost. None: the command
   /// is not stopping, or the lease of a planned stop is still being renewed.
   [[nodiscard]] std::optional<Instant> unplanned_kill_at() const;
+  /// True if a warm command's last hook cannot have its full time, because the lease is over.
+  [[nodiscard]] bool is_hook_cut_short() const;
 
  private:
   using Stage = WorkStages::State;
@@ -247,6 +249,7 @@ class KeeperCore {
   [[nodiscard]] bool node_is_gone() const { return node_killed_ || node_ended_; }
   [[nodiscard]] Duration extra_time() const;
   [[nodiscard]] Instant work_deadline() const;
+  [[nodiscard]] Instant latest_kill_at() const;
   [[nodiscard]] std::optional<Instant> addresses_end_at() const;
   [[nodiscard]] std::optional<Instant> sigkill_at() const;
   [[nodiscard]] std::optional<Instant> wake_at() const;

@@ -82,6 +82,15 @@ TEST(Turn, of_a_warm_command_reports_a_cleanup_that_has_timed_out) {
               ::testing::HasSubstr("timed out"));
 }
 
+TEST(Turn, of_a_warm_command_does_not_blame_the_stop_timeout_if_its_lease_expires) {
+  Machine it{with_warm_command};
+  promote_warm_command(it);
+  it.behaviours["on-duck"] = {.runs_for = 1h};
+  it.answers = false;
+  it.until([&] { return it.report.on_duck_failure.has_value(); });
+  EXPECT_EQ(it.report.on_duck_failure, "signal 9");
+}
+
 TEST(Turn, is_renewed_by_repeated_answers_without_further_requests) {
   Machine it;
   it.give(7);
