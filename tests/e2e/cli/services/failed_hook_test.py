@@ -9,7 +9,7 @@ from tests.support import harness
 from tests.support.runner_fixture import Runner, RunnersTest
 
 
-class FailedHook(RunnersTest):
+class HookTest(RunnersTest):
     def setUp(self):
         super().setUp()
         self.hook_words = "--on-duck", self.as_former_goose("exit 3")
@@ -31,6 +31,8 @@ class FailedHook(RunnersTest):
                       second.command("status", "--name", self.name)[1])
         return first, second
 
+
+class FailedHook(HookTest):
     def test_makes_a_service_handover_report_failure_although_the_service_moves(self):
         first, second = self.service_on_first()
         answer = second.command("handover", "--name", self.name)
@@ -57,42 +59,6 @@ class FailedHook(RunnersTest):
         first, second = self.service_on_first()
         self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
-    def test_makes_a_repeated_cordon_report_failure_until_a_retry_succeeds(self):
-        repaired = pathlib.Path(self.folder, "repaired")
-        self.hook_words = "--on-duck", self.hook(
-            f"! grep -q promoted $BOOK || test -e {repaired} || exit 3")
-        first, second = self.service_on_first("--on-goose", self.hook("echo promoted >>$BOOK"))
-        for _ in range(2):
-            self.assert_told(second.command("cordon", first.address), f"for {self.name}", first)
-        repaired.touch()
-        harness.until("the cordon succeeds",
-                      lambda: second.command("cordon", first.address)[0] == 0)
-
-    def test_makes_a_repeated_cordon_of_the_goose_report_failure(self):
-        first, second, _ = self.cluster_of_three("--on-goose", self.hook("touch $BOOK.$DUCK_ID"),
-                                                 "--on-duck",
-                                                 self.hook("! test -e $BOOK.$DUCK_ID || exit 3"))
-        self.started()
-        for _ in range(2):
-            self.assert_told(second.command("cordon", first.address), "the on-duck hook", first)
-
-    def test_is_ignored_by_a_repeated_cordon_if_no_other_machine_took_over(self):
-        first, second, _ = self.cluster_for_services()
-        self.run_at(second.port, "--on-duck", "exit 3")
-        harness.until("the hook has failed", lambda: "exit code 3" in
-                      second.command("status", "--name", self.name, "--json")[1])
-        for _ in range(2):
-            self.assertEqual(first.command("cordon", second.address)[::2], (0, ""))
-
-    def test_of_another_node_at_the_same_address_is_ignored_by_a_repeated_cordon(self):
-        first = self.first()
-        broken = self.node().start("--on-duck", "exit 3")
-        harness.until("the hook has failed", lambda: (broken.status() or {}).get("on_duck_failure"))
-        hidden = self.joined(first, DUCK_ADVERTISE=broken.address, DUCK_OBSERVER="yes")
-        self.until_one_goose([first, hidden])
-        for _ in range(2):
-            self.assertEqual(first.command("cordon", hidden.status()["id"])[::2], (0, ""))
-
     def test_makes_a_cordon_report_failure_even_if_another_service_stops_cleanly(self):
         first, second = self.service_on_first()
         other = f"a-{self.name}"
@@ -111,6 +77,64 @@ class FailedHook(RunnersTest):
         self.started()
         self.assert_told(rest[0].command("handover"), "the on-duck hook", first)
         self.assertIn(self.until_one_goose([first, *rest]), rest)
+
+
+class RepeatedCordon(HookTest):
+    def setUp(self):
+        super().setUp()
+        self.marker = pathlib.Path(self.folder, "promoted")
+        self.hook_words = ("--on-goose", f"touch {self.marker}.$DUCK_ID",
+                           "--on-duck", f"! test -e {self.marker}.$DUCK_ID || exit 3")
+
+    def assert_still_failing(self, answer, hook, node):
+        self.assertEqual(answer[0], 1, answer)
+        self.assertIn(f"{hook} is failing on {node.address} (exit code 3)", answer[2])
+
+    def assert_succeeds_twice(self, node, subject):
+        for _ in range(2):
+            self.assertEqual(node.command("cordon", subject)[::2], (0, ""))
+
+    def cordoned_goose(self):
+        """Returns a former goose whose hook keeps failing, and another node."""
+        first, second, _ = self.cluster_of_three(*self.hook_words)
+        self.started()
+        self.assert_told(second.command("cordon", first.address), "the on-duck hook", first)
+        return first, second
+
+    def test_fails_until_a_retry_of_the_hook_succeeds(self):
+        first, second = self.service_on_first()
+        self.assert_told(second.command("cordon", first.address), f"for {self.name}", first)
+        self.assert_still_failing(second.command("cordon", first.address), self.name, first)
+        self.marker.with_suffix("." + first.status()["id"]).unlink()
+        harness.until("the cordon succeeds",
+                      lambda: second.command("cordon", first.address)[0] == 0)
+
+    def test_fails_for_the_hook_of_a_former_goose(self):
+        first, second = self.cordoned_goose()
+        self.assert_still_failing(second.command("cordon", first.address), "on-duck hook", first)
+
+    def test_ignores_the_hook_of_a_spare_that_has_never_had_the_service(self):
+        first, second, _ = self.cluster_for_services()
+        self.run_at(first.port)
+        self.started()
+        self.run_at(second.port, "--on-duck", "exit 3")
+        harness.until("the hook has failed", lambda: "exit code 3" in
+                      second.command("status", "--name", self.name, "--json")[1])
+        self.assert_succeeds_twice(first, second.address)
+
+    def test_ignores_the_hook_if_no_other_machine_has_taken_over(self):
+        first, second, _ = self.cluster_for_services()
+        self.run_at(second.port, *self.hook_words)
+        self.started()
+        self.assertEqual(first.command("disable", self.name)[0], 1)
+        self.assert_succeeds_twice(first, second.address)
+
+    def test_ignores_the_hook_of_another_node_at_the_same_address(self):
+        broken, _ = self.cordoned_goose()
+        first = self.first()
+        hidden = self.joined(first, DUCK_ADVERTISE=broken.address, DUCK_OBSERVER="yes")
+        self.until_one_goose([first, hidden])
+        self.assert_succeeds_twice(first, hidden.status()["id"])
 
 
 if __name__ == "__main__":
