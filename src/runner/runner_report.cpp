@@ -80,6 +80,11 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
     return stands_aside + " for up to 1 min, because " + aside->why();
   } else if (supervisor.is_warm() && !supervisor.service().crash_loop_text(now).empty()) {
     return supervisor.service().crash_loop_text(now);
+  } else if (const auto& warm = supervisor.last_hook().displayed_failure();
+             warm && !supervisor.is_clean() && !facts.settings.uses_library) {
+    // failure() stays empty until the retry has failed too, which can take the whole stop timeout.
+    return facts.settings.last_hook_name + " has failed (" + *warm + "), so " + stands_aside +
+           " until a retry succeeds";
   } else if (activity_of(facts.lease_source) == Activity::absent) {
     return no_program_text(facts);
   } else if (is_spare_without_program(facts)) {

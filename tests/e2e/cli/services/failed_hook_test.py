@@ -19,14 +19,14 @@ class HookTest(RunnersTest):
         self.assertEqual(code, 1, out + err)
         self.assertIn(f"{hook} failed on {node.address} {how}", err)
 
-    def service_on_first(self, *options):
+    def service_on_first(self, *options, spare_options=()):
         """Returns the node that runs the service, and the spare."""
         first, second, _ = self.cluster_for_services()
         self.run_at(first.port, *self.hook_words, *options)
         harness.until("the service is active on the first node", lambda: f"is on {first.address}" in
                       second.command("status", "--name", self.name)[1])
         self.started()
-        self.run_at(second.port)
+        self.run_at(second.port, *spare_options)
         harness.until("the second node is a spare", lambda: f"spare: {second.address}" in
                       second.command("status", "--name", self.name)[1])
         return first, second
@@ -77,6 +77,30 @@ class FailedHook(HookTest):
         self.started()
         self.assert_told(rest[0].command("handover"), "the on-duck hook", first)
         self.assertIn(self.until_one_goose([first, *rest]), rest)
+
+
+class SlowRetry(HookTest):
+    def test_is_a_finding_until_the_hook_of_a_warm_service_succeeds(self):
+        promoted = f"{self.folder}/promoted.$DUCK_ID"
+        blocker = pathlib.Path(self.folder, "blocker")
+        self.addCleanup(blocker.unlink, missing_ok=True)
+        self.hook_words = (
+            "--warm", "--stop-timeout", "5m",
+            "--on-goose", self.hook(f"touch {promoted}; echo promoted >>$BOOK"),
+            "--on-duck", self.hook(
+                f"if rm {promoted}; then touch {blocker}; exit 3; fi; "
+                f"while test -e {blocker}; do echo retrying >>$BOOK; sleep 0.2; done"))
+        first, second = self.service_on_first(spare_options=self.hook_words)
+        self.until_line("promoted")
+        harness.until("all is well", lambda: second.command("status", "--all")[0] == 0)
+        self.assert_told(second.command("handover", "--name", self.name), f"for {self.name}", first)
+        self.until_line("retrying")
+        code, out, _ = second.command("status", "--all")
+        self.assertEqual(code, 1, out)
+        self.assertIn(f"cannot run {self.name}: the on-duck hook has failed (exit code 3)",
+                      " ".join(out.split()))
+        blocker.unlink()
+        harness.until("all is well again", lambda: second.command("status", "--all")[0] == 0)
 
 
 class RepeatedCordon(HookTest):
