@@ -42,14 +42,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def start(test, answer):
+def start(test, answer, port=0):
     """Starts a fake node that runs until the end of the test.
 
     `answer(method, path, said)` gets the request and its JSON body, and returns either the response
     body or (HTTP status, body). The server listens on `address` and records all requests in
     `asked`.
     """
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
     server.answer, server.asked = answer, []
     server.address = f"127.0.0.1:{server.server_port}"
     thread = threading.Thread(target=server.serve_forever, args=[0.01])

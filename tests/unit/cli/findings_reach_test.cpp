@@ -138,6 +138,39 @@ TEST(Relay, is_used_if_a_private_address_leads_to_another_member) {
       << "expected no relay, because a node of another cluster must be reported, not bypassed";
 }
 
+/// Node c is dead, and node a also responds at its address.
+ProbeResults with_borrowed_address() {
+  ProbeResults results = test::three_nodes();
+  for (ProbedNode& it : results.nodes) it.status->members[2].connected = false;
+  results.nodes[2] = results.nodes[0];
+  results.nodes[2].address = "c:4001";
+  return results;
+}
+
+TEST(BorrowedAddress, makes_its_owner_silent) {
+  ProbeResults results = with_borrowed_address();
+  discard_borrowed_responses(results);
+  EXPECT_EQ(results.nodes[2].id, c);
+  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith(
+                                 "c:4001 is not responding, and its address leads to a:4001")));
+}
+
+TEST(BorrowedAddress, is_not_assumed_if_the_response_has_another_explanation) {
+  const auto is_kept = [](const auto& change) {
+    ProbeResults results = with_borrowed_address();
+    change(results.nodes[0], *results.nodes[2].status);
+    discard_borrowed_responses(results);
+    return results.nodes[2].status.has_value();
+  };
+  EXPECT_TRUE(is_kept([](auto&, auto& there) { there.token = Token{5}; })) << "a clone";
+  EXPECT_TRUE(is_kept([](auto&, auto& there) { there.members[0].voter = false; }))
+      << "the successor of a voter that has lost its data";
+  EXPECT_TRUE(is_kept([](auto&, auto& there) { there.members[2].connected = true; }))
+      << "the owner is up";
+  EXPECT_TRUE(is_kept([](auto& own, auto&) { test::silence(own, QueryError::silent, ""); }))
+      << "the only response from a";
+}
+
 TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
   ProbeResults results = test::three_nodes();
   const wire::MemberStatus successor{.id = NodeId{0xd}, .address = "c:4001", .connected = true};

@@ -118,6 +118,17 @@ class Survey(SurveyTest):
         self.assertIn("unreachable", found)
         self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
 
+    def test_finds_a_dead_voter_whose_address_leads_to_another(self):
+        goose, _, dead = self.cluster(3)
+        dead.kill()
+        harness.until("two voters are left", lambda: goose.status()["voters_connected"] == 2)
+        fake_node.start(self, lambda _, path, __: goose.status(query="?figures")
+                        if path.startswith("/status") else (404, {}), dead.port)
+        self.until_found(goose, "unreachable")
+        out = " ".join(goose.command("status", "--all")[1].split())
+        self.assertIn(f"{dead.address} is not responding, and its address leads to", out)
+        self.assertIn("goose recognised by 2 of 3 nodes", out)
+
     def test_finds_a_node_with_a_different_secret(self):
         own = pathlib.Path(self.folder, "third")
         shutil.copy2(self.secret, own)
