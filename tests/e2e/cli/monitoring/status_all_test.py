@@ -129,6 +129,19 @@ class Survey(SurveyTest):
         self.assertIn(f"{dead.address} is not responding, and its address leads to", out)
         self.assertIn("goose recognised by 2 of 3 nodes", out)
 
+    def test_finds_a_restarted_voter_that_waits_out_a_longer_promise(self):
+        goose, duck, _ = self.cluster(3, DUCK_PROMISE="1s")
+        self.assertEqual(goose.command("set", "promise", "60s")[0], 0)
+        harness.until("the duck has the promise", lambda: duck.status()["promise_ms"] == 60000)
+        duck.stop()
+        duck.start()
+        harness.until("the duck's usual wait is no finding",
+                      lambda: status_client.problem_codes(self.survey(goose)[2]) == set())
+        self.assertEqual(goose.command("set", "promise", "1s")[0], 0)
+        answer = self.until_found(goose, "cannot_vote")
+        self.assertEqual(answer["findings"][0]["nodes"], [duck.address])
+        self.assertIn("3 of 3 voters, cannot survive", goose.command("status", "--all")[1])
+
     def test_finds_a_node_with_a_different_secret(self):
         own = pathlib.Path(self.folder, "third")
         shutil.copy2(self.secret, own)
