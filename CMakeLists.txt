@@ -7,7 +7,7 @@ set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile several files as one, which halves 
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16 CACHE STRING "Number of files to compile as one")
 set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON CACHE BOOL "Let the installed binary find its OpenSSL")
 
-project(duckduckgoose VERSION 0.10.0 LANGUAGES C CXX)
+project(duckduckgoose VERSION 0.11.0 LANGUAGES C CXX)
 
 option(BUILD_TESTING "Conventional alias for DDG_TESTS" OFF)
 option(DDG_TESTS "Build the quick tests and the simulator" OFF)

@@ -1,7 +1,7 @@
 # The client library, which tells a program when it holds a service. It depends only on libc. Use it
 # with find_package(), FetchContent or add_subdirectory(), and link to duckduckgoose::duckduckgoose.
 cmake_minimum_required(VERSION 3.18)
-project(duckduckgoose_library VERSION 0.10.0 LANGUAGES C)
+project(duckduckgoose_library VERSION 0.11.0 LANGUAGES C)
 
 find_package(Threads REQUIRED)
 add_library(duckduckgoose_library duckduckgoose.c)

@@ -34,7 +34,7 @@ from frames import FRAME_BYTES_MAX, MESSAGES, fault_in
 from record import MS, S, Record, now
 from rules import Rules, say
 
-VERSION = "0.10.0"
+VERSION = "0.11.0"
 HURRY = 0.1  # Seconds between connection attempts while a voter has no goose.
 ATTEMPTS_MAX = 10
 

@@ -126,7 +126,7 @@ TEST(Damage, is_distinguished_from_an_unknown_format) {
   EXPECT_EQ(refusal.kind, ErrorKind::unknown_format);
   EXPECT_THAT(refusal.message,
               HasSubstr("it uses format 3 (written by duckduckgoose 0.9.0), but this version "
-                        "(0.10.0) only reads formats 1 to 2; use the version that wrote the file, "
+                        "(0.11.0) only reads formats 1 to 2; use the version that wrote the file, "
                         "or run `duckduckgoose reset --data"));
 }
 

@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 using testing::Contains;
 using testing::ElementsAre;
 
-constexpr const char* version = "0.10.0";
+constexpr const char* version = "0.11.0";
 
 /// Opens the directory and saves once.
 Directory saved_once(Files& files, const std::string& path, std::uint64_t saves = 1) {
