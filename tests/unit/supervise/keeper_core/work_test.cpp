@@ -291,6 +291,22 @@ TEST(Standby, is_killed_when_its_node_dies_even_during_the_last_hook) {
   EXPECT_EQ(keeper.give(111ms, WorkEnded{}), "over, release");
 }
 
+// Only a warm command's hook is bound by the lease. Any other hook gets its full timeout.
+TEST(Standby, last_hook_is_cut_short_if_another_machine_has_taken_over) {
+  const auto is_cut_short = [](bool is_warm, bool is_superseded) {
+    KeeperCore core;
+    const WorkBegan began{.grace = 250ms, .hook_timeout = 2s, .is_warm = is_warm};
+    static_cast<void>(core.step(at(10ms), as_goose(1000ms)));
+    static_cast<void>(core.step(at(20ms), began));
+    static_cast<void>(core.step(at(100ms), EndWork{at(300ms), is_superseded}));
+    static_cast<void>(core.step(at(101ms), WorkEnded{}));
+    return core.is_hook_cut_short();
+  };
+  EXPECT_TRUE(is_cut_short(true, true));
+  EXPECT_FALSE(is_cut_short(true, false)) << "a planned handover";
+  EXPECT_FALSE(is_cut_short(false, true)) << "a command that is not warm";
+}
+
 // At startup, the on-duck hook tells the command that it is a standby. No other machine is waiting
 // for the hook to finish.
 TEST(Standby, last_hook_gets_its_full_timeout_if_there_is_no_lease) {
