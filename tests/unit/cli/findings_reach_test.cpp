@@ -163,6 +163,8 @@ TEST(BorrowedAddress, is_not_assumed_if_the_response_has_another_explanation) {
     return results.nodes[2].status.has_value();
   };
   EXPECT_TRUE(is_kept([](auto&, auto& there) { there.token = Token{5}; })) << "a clone";
+  EXPECT_TRUE(is_kept([](auto& own, auto&) { own.id = own.status->id = NodeId{0xd}; }))
+      << "another node has responded at the address of a";
   EXPECT_TRUE(is_kept([](auto&, auto& there) { there.members[0].voter = false; }))
       << "the successor of a voter that has lost its data";
   EXPECT_TRUE(is_kept([](auto&, auto& there) { there.members[2].connected = true; }))
