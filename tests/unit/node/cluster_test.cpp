@@ -115,6 +115,33 @@ TEST(Cluster, stopped_goose_hands_over_and_stays_a_member) {
   ASSERT_TRUE(cluster.until([&] { return cluster.names().size() == 3 && cluster.agree(); }));
 }
 
+/// What "b" reports if it restarts just before the election timeout drops from 60 s to 20 s.
+std::optional<std::uint64_t> vote_wait_ms_with(std::size_t voters) {
+  ThreeNodeCluster cluster;
+  const auto set = [&](const std::string& key, std::size_t value) {
+    const std::string body = "{\"" + key + "\":" + std::to_string(value) + "}";
+    EXPECT_LE(cluster.ask("a", "POST", "/settings", body).status, 202U);
+  };
+  set("promise_ms", 60'000);
+  EXPECT_TRUE(cluster.until([&] { return cluster.status("b").promise_ms == 60'000U; }));
+  set("voters", voters);
+  EXPECT_TRUE(cluster.until([&] { return cluster.status("b").voters == voters; }, 10min));
+  cluster.stop("b");
+  cluster.restart("b");
+  set("promise_ms", 20'000);
+  EXPECT_TRUE(cluster.until([&] { return cluster.status("b").promise_ms == 20'000U; }));
+  const net::Response response = cluster.ask("b", "GET", "/status?figures");
+  return wire::parse_status(response.body).value().diagnostics.value().vote_wait_ms;
+}
+
+TEST(Cluster, restarted_voter_reports_its_whole_wait_to_vote) {
+  EXPECT_GT(vote_wait_ms_with(3), 50'000U);
+}
+
+TEST(Cluster, restarted_former_voter_reports_no_wait_to_vote) {
+  EXPECT_EQ(vote_wait_ms_with(1), std::nullopt);
+}
+
 // The old goose remains a duck after the partition heals, because another node has taken over.
 TEST(Cluster, partitioned_goose_steps_down) {
   ThreeNodeCluster cluster;
