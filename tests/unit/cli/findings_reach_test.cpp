@@ -147,12 +147,12 @@ ProbeResults with_borrowed_address() {
   return results;
 }
 
-TEST(BorrowedAddress, makes_its_owner_silent) {
+TEST(BorrowedAddress, makes_its_owner_unresponsive) {
   ProbeResults results = with_borrowed_address();
   discard_borrowed_responses(results);
   EXPECT_EQ(results.nodes[2].id, c);
-  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith(
-                                 "c:4001 is not responding, and its address leads to a:4001")));
+  EXPECT_THAT(told(results), ElementsAre("c:4001 is not responding, and its address leads to "
+                                         "a:4001 [on c] $ journalctl -u duckduckgoose -n 30"));
 }
 
 TEST(BorrowedAddress, is_not_assumed_if_the_response_has_another_explanation) {
@@ -163,6 +163,8 @@ TEST(BorrowedAddress, is_not_assumed_if_the_response_has_another_explanation) {
     return results.nodes[2].status.has_value();
   };
   EXPECT_TRUE(is_kept([](auto&, auto& there) { there.token = Token{5}; })) << "a clone";
+  EXPECT_TRUE(is_kept([](auto&, auto& there) { there.started.emplace(); }))
+      << "a clone while there is no goose";
   EXPECT_TRUE(is_kept([](auto& own, auto&) { own.id = own.status->id = NodeId{0xd}; }))
       << "another node has responded at the address of a";
   EXPECT_TRUE(is_kept([](auto&, auto& there) { there.members[0].voter = false; }))
