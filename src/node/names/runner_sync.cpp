@@ -123,10 +123,10 @@ void RunnerSync::apply(NodeId from, const wire::RunnerUpdate& update) {
 ExpectedServices::Listed RunnerSync::listed() const {
   ExpectedServices::Listed all;
   for (const auto& [name, runners] : services_) {
-    std::optional<Duration>& delay = all[name];
+    std::optional<Duration>& longest = all[name];
     for (const auto& [id, it] : runners) {
       if (it.status.stays)
-        delay = std::max(delay, std::optional{it.status.delay.value_or(Duration{0})});
+        longest = std::max(longest, std::optional{it.status.delay.value_or(Duration{0})});
     }
   }
   return all;
