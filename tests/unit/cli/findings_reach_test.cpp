@@ -191,6 +191,25 @@ TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
   EXPECT_THAT(told(results), IsEmpty());
 }
 
+TEST(Findings, advise_resetting_the_original_only_if_the_goose_has_accepted_its_copy) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2] = test::answer(b, "c:4001");
+  for (ProbedNode& it : results.nodes) it.status->members[2].connected = false;
+  const auto advice = testing::Contains(testing::HasSubstr("reset the node that it was copied"));
+  EXPECT_THAT(told(results), testing::Not(advice)) << "the original is still connected";
+  results.nodes.erase(results.nodes.begin() + 1);
+  for (ProbedNode& it : results.nodes) it.status->members[1].address = "c:4001";
+  EXPECT_THAT(told(results), advice);
+  ProbeResults rejected = results;
+  for (ProbedNode& it : rejected.nodes) it.status->members[1].connected = false;
+  EXPECT_THAT(told(rejected), testing::Not(advice)) << "the copy is rejected too";
+  for (ProbedNode& it : results.nodes) {
+    it.status->goose.reset();
+    it.status->mode = wire::Mode::duck;
+  }
+  EXPECT_THAT(told(results), testing::Not(advice)) << "there is no goose";
+}
+
 TEST(Findings, do_not_advise_starting_a_spare_if_only_the_witness_is_left) {
   ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const wire::GooseStatus holder{.id = b, .address = "b:4001"};

@@ -34,6 +34,7 @@ TEST(Greeting, distinguishes_a_connection_to_itself_from_a_connection_to_a_clone
   clone.incarnation.nonce = {5};
   const HelloDecision greeting = greet(hello(1), clone);
   EXPECT_THAT(refusal(greeting).to_peer, HasSubstr("copies of one data directory"));
+  EXPECT_THAT(refusal(greeting).to_log, HasSubstr("only the one that the other nodes reject"));
 }
 
 TEST(Greeting, rejects_a_peer_from_another_cluster_and_flags_a_cluster_name_clash) {
