@@ -195,7 +195,8 @@ TEST(Findings, advise_resetting_the_original_only_if_the_goose_has_accepted_its_
   ProbeResults results = test::three_nodes();
   results.nodes[2] = test::answer(b, "c:4001");
   for (ProbedNode& it : results.nodes) it.status->members[2].connected = false;
-  const auto advice = testing::Contains(testing::HasSubstr("reset the node that it was copied"));
+  const auto advice = testing::Contains(testing::HasSubstr(
+      "keep the copy, and reset the original if its log says that it was rejected"));
   EXPECT_THAT(told(results), testing::Not(advice)) << "the original is still connected";
   results.nodes.erase(results.nodes.begin() + 1);
   for (ProbedNode& it : results.nodes) it.status->members[1].address = "c:4001";

@@ -34,7 +34,8 @@ TEST(Greeting, distinguishes_a_connection_to_itself_from_a_connection_to_a_clone
   clone.incarnation.nonce = {5};
   const HelloDecision greeting = greet(hello(1), clone);
   EXPECT_THAT(refusal(greeting).to_peer, HasSubstr("copies of one data directory"));
-  EXPECT_THAT(refusal(greeting).to_log, HasSubstr("only the one that the other nodes reject"));
+  EXPECT_THAT(refusal(greeting).to_log, HasSubstr("only if the rest of the cluster rejects it"));
+  EXPECT_LE(refusal(greeting).to_peer.size(), 123U) << "expected it to fit in a close frame";
 }
 
 TEST(Greeting, rejects_a_peer_from_another_cluster_and_flags_a_cluster_name_clash) {
