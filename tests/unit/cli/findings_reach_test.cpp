@@ -191,24 +191,41 @@ TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
   EXPECT_THAT(told(results), IsEmpty());
 }
 
-TEST(Findings, advise_resetting_the_original_only_if_the_goose_has_accepted_its_copy) {
+/// The data directory of b has been copied over that of c, and the copy was started later.
+ProbeResults with_copy_of_b() {
   ProbeResults results = test::three_nodes();
   results.nodes[2] = test::answer(b, "c:4001");
+  results.nodes[1].status->started = wire::WallTime{1s};
+  results.nodes[2].status->started = wire::WallTime{2s};
   for (ProbedNode& it : results.nodes) it.status->members[2].connected = false;
-  const auto advice = testing::Contains(testing::HasSubstr(
-      "keep the copy, and reset the original if its log says that it was rejected"));
-  EXPECT_THAT(told(results), testing::Not(advice)) << "the original is still connected";
-  results.nodes.erase(results.nodes.begin() + 1);
-  for (ProbedNode& it : results.nodes) it.status->members[1].address = "c:4001";
-  EXPECT_THAT(told(results), advice);
-  ProbeResults rejected = results;
-  for (ProbedNode& it : rejected.nodes) it.status->members[1].connected = false;
-  EXPECT_THAT(told(rejected), testing::Not(advice)) << "the copy is rejected too";
-  for (ProbedNode& it : results.nodes) {
-    it.status->goose.reset();
-    it.status->mode = wire::Mode::duck;
-  }
-  EXPECT_THAT(told(results), testing::Not(advice)) << "there is no goose";
+  return results;
+}
+
+TEST(Findings, advise_keeping_a_copy_only_if_the_cluster_has_accepted_it) {
+  ProbeResults results = with_copy_of_b();
+  const std::string what =
+      "c:4001 now belongs to another voter, and the old voter at this address is missing";
+  EXPECT_THAT(told(results),
+              testing::Contains(what + "; if a data directory was copied here, keep the copy, and "
+                                       "reset the original if its log says that it was rejected"));
+  results.nodes[2].status->goose.reset();
+  EXPECT_THAT(told(results), testing::Contains(what));
+}
+
+TEST(Findings, advise_resetting_only_the_later_of_two_rejected_clones) {
+  ProbeResults results = with_copy_of_b();
+  for (ProbedNode& it : results.nodes) it.status->goose.reset();
+  results.nodes[0].status->mode = wire::Mode::duck;
+  results.nodes[0].status->members[1].trouble_code = wire::old_copy_code;
+  results.nodes[0].status->started = wire::WallTime{3s};
+  EXPECT_THAT(told(results),
+              testing::Contains("b:4001 is rejected because c:4001 was started later with the same "
+                                "ID; restart this node instead of resetting it [on b] $ systemctl "
+                                "restart duckduckgoose"));
+  EXPECT_THAT(told(results), testing::Contains(testing::StartsWith(
+                                 "c:4001 is rejected because its data directory is a copy")));
+  EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("duckduckgoose reset")).Times(1));
+  EXPECT_THAT(told(results), testing::Not(testing::Contains(testing::HasSubstr("same applies"))));
 }
 
 TEST(Findings, do_not_advise_starting_a_spare_if_only_the_witness_is_left) {
