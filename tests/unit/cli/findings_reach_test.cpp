@@ -10,6 +10,7 @@
 namespace duckduckgoose::cli {
 namespace {
 
+using namespace std::chrono_literals;
 using test::b;
 using test::c;
 using testing::ElementsAre;
@@ -210,22 +211,28 @@ TEST(Findings, advise_keeping_a_copy_only_if_the_cluster_has_accepted_it) {
                                        "reset the original if its log says that it was rejected"));
   results.nodes[2].status->goose.reset();
   EXPECT_THAT(told(results), testing::Contains(what));
+  for (ProbedNode& it : results.nodes) it.status->members[2].connected = true;
+  EXPECT_THAT(told(results), testing::Not(testing::Contains(what)));
 }
 
-TEST(Findings, advise_resetting_only_the_later_of_two_rejected_clones) {
+TEST(Findings, let_the_first_of_two_rejected_clones_restart_if_it_is_the_original) {
   ProbeResults results = with_copy_of_b();
   for (ProbedNode& it : results.nodes) it.status->goose.reset();
   results.nodes[0].status->mode = wire::Mode::duck;
   results.nodes[0].status->members[1].trouble_code = wire::old_copy_code;
   results.nodes[0].status->started = wire::WallTime{3s};
-  EXPECT_THAT(told(results),
-              testing::Contains("b:4001 is rejected because c:4001 was started later with the same "
-                                "ID; restart this node instead of resetting it [on b] $ systemctl "
-                                "restart duckduckgoose"));
+  EXPECT_THAT(
+      told(results),
+      testing::Contains("b:4001 is rejected because c:4001 was started later with the same "
+                        "ID; if this node's data directory is the original, not a copy or a "
+                        "restored backup, restart the node; otherwise reset it"));
   EXPECT_THAT(told(results), testing::Contains(testing::StartsWith(
                                  "c:4001 is rejected because its data directory is a copy")));
   EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("duckduckgoose reset")).Times(1));
   EXPECT_THAT(told(results), testing::Not(testing::Contains(testing::HasSubstr("same applies"))));
+  results.is_from_goose = true;
+  test::silence(results.nodes[1], QueryError::silent, "is not responding");
+  EXPECT_THAT(told(results), testing::Not(testing::Contains(testing::HasSubstr("started later"))));
 }
 
 TEST(Findings, do_not_advise_starting_a_spare_if_only_the_witness_is_left) {
