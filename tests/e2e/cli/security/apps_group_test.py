@@ -50,7 +50,9 @@ class Sidecar(GroupTest):
         socket = self.local.data / "runners.sock"
         self.local.start_as([harness.PROGRAM, "run", "--name", "mail", "--library-socket", socket,
                              "--elector", fake_store.in_a_file(self.folder)])
-        harness.until("the sidecar is listening", socket.exists)
+        # The socket's file exists a moment before the sidecar listens on it.
+        harness.until("the sidecar is listening",
+                      lambda: fake_runner.connect_to(self.local)).close()
 
     def test_admits_only_root_and_members(self):
         self.assertIn(ADVICE, self.refusal(OTHER))
